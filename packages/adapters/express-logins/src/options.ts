@@ -44,7 +44,9 @@ export function checkPositive(what: string, value: number): void {
 }
 
 /** An object would make all users `[object Object]`, so that each could end the others' logins. */
-export function userIdOf(id: unknown): string {
+export function userIdOf(given: unknown): string {
+  // A session is stored as JSON, so later requests find an ID such as MongoDB's ObjectId as text.
+  const id: unknown = (given as { toJSON?: () => unknown } | undefined)?.toJSON?.() ?? given;
   if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id)) return String(id);
   throw misconfigured(
     "a user's ID must be text or an integer. If the session has an object, set the option user, as in (session) => session.passport?.user?.id.",

@@ -22,6 +22,7 @@ const routes: Record<string, (req: Request, word: string, res: Response) => unkn
     Object.assign(req.session, { userId });
     res.write(' ');
   },
+  'object-id': (req, id) => void Object.assign(req.session, { userId: { toJSON: () => id } }),
   logout: (req) => void delete fields(req).userId,
   destroy: (req) => promisify(req.session.destroy).call(req.session),
   kinds: async (req) => (await req.logins.devices()).map(({ kind }) => kind),
@@ -104,6 +105,13 @@ describe('expressLogins', () => {
     await browser('password/cy');
     assert.deepEqual([await browser('kinds'), await browser('others')], [['device'], 0]);
     assert.deepEqual([await logins.endAll('ann'), await logins.endAll('bob')], [0, 0]);
+  });
+
+  it('accepts an ID that the session stores as text', async () => {
+    const logins = expressLogins(memory);
+    const browser = (await serve(sessions(), logins))();
+    assert.deepEqual([await browser('object-id/507f'), await browser('user')], [null, '507f']);
+    assert.deepEqual([await logins.endAll('507f'), await browser('user')], [1, null]);
   });
 
   it('records a login once if a request passes it twice', async () => {
