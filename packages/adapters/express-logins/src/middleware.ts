@@ -4,7 +4,7 @@ import { type Send, sendThrough, sendTo } from './connection.ts';
 import { misconfigured } from './errors.ts';
 import { checkOptions, checkPositive, type LoginsOptions, userIdOf } from './options.ts';
 import { Records } from './records.ts';
-import { defaultUser, type Request, SessionLogins } from './session-logins.ts';
+import { defaultUser, FIELD_PREFIX, type Request, SessionLogins } from './session-logins.ts';
 import { standIn } from './stand-in.ts';
 
 type Next = (error?: unknown) => void;
@@ -31,13 +31,13 @@ export interface Logins {
 export function expressLogins(options: LoginsOptions): Logins {
   checkOptions(options);
   const records = new Records(senderFor(options), options);
-  let isGuessing = options.user === undefined;
+  let hasWarned = false;
   const middleware = (req: Request, res: ServerResponse, next: Next) => {
     const earlier = req.logins;
     // A router may be passed twice, which must not cost a second check.
     if (earlier instanceof SessionLogins && earlier.uses(records)) return next();
     if (req.sessionStore === undefined) forbidSession(req);
-    else if (isGuessing && warnsOfOtherField(req, options)) isGuessing = false;
+    else if (!hasWarned) hasWarned = warnsOfMissedUser(req, options);
     const logins = new SessionLogins(req, res, records, options);
     req.logins = logins;
     settleAtEnd(logins, res, next);
@@ -75,12 +75,14 @@ function forbidSession(req: Request): void {
   Object.defineProperty(req, 'session', { configurable: true, set });
 }
 
-/** An application whose logins the default of `user` misses would have no protection, and no sign of that. */
-function warnsOfOtherField({ session }: Request, { log = console.warn }: LoginsOptions): boolean {
-  if (!session || defaultUser(session as unknown as SessionData) !== undefined) return false;
-  const field = usualUserFields.find((name) => session[name]);
-  if (field === undefined) return false;
-  log(`Holdfast logins: a session has the field ${field}, but no user that the package knows. Set the option user.`);
+/** An application whose logins the option `user` misses would have no protection, and no sign of that. */
+function warnsOfMissedUser({ session }: Request, { user = defaultUser, log = console.warn }: LoginsOptions): boolean {
+  // Another guard may have recorded the session's user.
+  if (!session || Object.keys(session).some((name) => name.startsWith(FIELD_PREFIX))) return false;
+  const data = session as unknown as SessionData;
+  const field = defaultUser(data) ? 'passport.user or userId' : usualUserFields.find((name) => session[name]);
+  if (field === undefined || (user(data) ?? undefined) !== undefined) return false;
+  log(`Holdfast logins: a session has the field ${field}, but no user that the package finds. Check the option user.`);
   return true;
 }
 

@@ -24,6 +24,7 @@ interface State {
   readonly authenticatedMs: number;
 }
 
+export const FIELD_PREFIX = 'holdfast:';
 const CONFIRMATION_MS = 600_000;
 /** connect-redis's default. */
 const TTL_S = 86_400;
@@ -57,7 +58,7 @@ export class SessionLogins implements RequestLogins {
     this.#res = res;
     this.#records = records;
     this.#options = options;
-    this.#field = `holdfast:${options.prefix}`;
+    this.#field = FIELD_PREFIX + options.prefix;
     this.#loadedId = req.sessionID;
   }
 

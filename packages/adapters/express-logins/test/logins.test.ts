@@ -145,6 +145,20 @@ describe('expressLogins', () => {
     assert.equal(warnings.filter((message) => /session has the field user, but/.test(message)).length, 1);
   });
 
+  it('warns if the option user misses a login, unless another guard has recorded it', async () => {
+    const warnings: string[] = [];
+    const wrong = () =>
+      expressLogins({ ...memory, prefix: 'admin:', user: () => undefined, log: (message) => warnings.push(message) });
+    for (const [guards, count] of [
+      [[expressLogins(memory), wrong()], 0],
+      [[wrong()], 1],
+    ] as const) {
+      const browser = (await serve(sessions(), ...guards))();
+      for (const route of ['login/ann', 'user', 'user']) await browser(route);
+      assert.equal(warnings.filter((message) => /Check the option user/.test(message)).length, count);
+    }
+  });
+
   it("fails a login that cannot change the session's ID, and requests that reach express-session too late", async () => {
     const streamed = (await serve(sessions(), expressLogins(memory)))();
     await assert.rejects(streamed('stream/ann'));
