@@ -10,6 +10,16 @@ export interface RequestLogins {
    * session is then no impersonation, and a repeated one counts as a confirmation.
    */
   start(options?: { readonly isAuthenticated?: boolean }): Promise<void>;
+  /**
+   * For a "remember me" token of your own: call it after a login with a password that issues one. It keeps the record for
+   * `seconds` without a request, and sets the cookie that `resume` needs.
+   */
+  remember(seconds: number): Promise<void>;
+  /**
+   * Call it right after a login from such a token. If the login that issued the token has ended, it logs the request out again, and
+   * resolves to false.
+   */
+  resume(): Promise<boolean>;
   /** Call it when the user has entered the password again. */
   confirm(): void;
   /** The user's devices, oldest first. */

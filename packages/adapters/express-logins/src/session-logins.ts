@@ -1,8 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Session, SessionData } from 'express-session';
 import { LoginsError, misconfigured } from './errors.ts';
-import { type LoginsOptions, userIdOf } from './options.ts';
+import { checkPositive, type LoginsOptions, userIdOf } from './options.ts';
 import { type Device, idOf, type Login, type Records } from './records.ts';
+import { readRemembered, writeRemembered } from './remember-cookie.ts';
 import type { RequestLogins } from './request-logins.ts';
 
 /** What Express, express-session and Passport add to a request. */
@@ -52,6 +53,7 @@ export class SessionLogins implements RequestLogins {
   /** The session ID that somebody else may know. */
   readonly #loadedId: string | undefined;
   #state = anonymous;
+  #rememberMs = 0;
 
   constructor(req: Request, res: ServerResponse, records: Records, options: LoginsOptions) {
     this.#req = req;
@@ -138,6 +140,29 @@ export class SessionLogins implements RequestLogins {
     }
   }
 
+  async remember(seconds: number): Promise<void> {
+    checkPositive('the duration of remember()', seconds);
+    this.#rememberMs = seconds * 1_000;
+    await this.start({ isAuthenticated: true });
+    this.#setCookie();
+  }
+
+  async resume(): Promise<boolean> {
+    try {
+      const user = this.#user();
+      if (user === undefined) throw misconfigured('resume() found no user in the session. Log the user in first.');
+      const { secret, ttlMs = 0 } = readRemembered(this.#req, this.#options.prefix) ?? {};
+      const login = secret === undefined ? { user } : { user, secret };
+      const isLive = await this.#records.check(login);
+      if (isLive) await this.#store({ chain: [login], ttlMs, authenticatedMs: 0 }, true);
+      else await this.#refuse(login);
+      return isLive;
+    } catch (error) {
+      this.#detach();
+      throw error;
+    }
+  }
+
   confirm(): void {
     this.#current();
     this.#state = { ...this.#state, authenticatedMs: Date.now() };
@@ -164,6 +189,8 @@ export class SessionLogins implements RequestLogins {
       throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
     }
     await this.#store({ ...this.#state, chain: [...this.#state.chain.slice(0, -1), renewed] }, true);
+    if (!login.isImpersonation && readRemembered(this.#req, this.#options.prefix)?.secret === login.secret)
+      this.#setCookie();
     return this.#records.endAll(login.user, renewed);
   }
 
@@ -177,6 +204,13 @@ export class SessionLogins implements RequestLogins {
     this.#state = state;
     this.#session()[this.#field] = state;
     await this.#call('save');
+  }
+
+  #setCookie(): void {
+    const { chain, ttlMs } = this.#state;
+    const secret = chain[0]?.secret;
+    if (secret !== undefined)
+      writeRemembered(this.#res, this.#options.prefix, { secret, ttlMs }, this.#session().cookie);
   }
 
   async #logOut(logins: readonly Login[]): Promise<void> {
@@ -240,7 +274,7 @@ export class SessionLogins implements RequestLogins {
   }
 
   #ttlMs(): number {
-    return Math.max(this.#session().cookie.originalMaxAge || (this.#options.ttl ?? TTL_S) * 1_000, 1);
+    return Math.max(this.#session().cookie.originalMaxAge || (this.#options.ttl ?? TTL_S) * 1_000, this.#rememberMs, 1);
   }
 
   /** "Remember me" lengthens the session's cookie. */

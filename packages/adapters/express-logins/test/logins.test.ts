@@ -23,6 +23,14 @@ const routes: Record<string, (req: Request, word: string, res: Response) => unkn
     res.write(' ');
   },
   'object-id': (req, id) => void Object.assign(req.session, { userId: { toJSON: () => id } }),
+  async remember(req, userId) {
+    Object.assign(req.session, { userId });
+    await req.logins.remember(3_600);
+  },
+  async resume(req, userId) {
+    Object.assign(req.session, { userId });
+    return [await req.logins.resume(), fields(req).userId ?? null];
+  },
   logout: (req) => void delete fields(req).userId,
   destroy: (req) => promisify(req.session.destroy).call(req.session),
   kinds: async (req) => (await req.logins.devices()).map(({ kind }) => kind),
@@ -105,6 +113,23 @@ describe('expressLogins', () => {
     await browser('password/cy');
     assert.deepEqual([await browser('kinds'), await browser('others')], [['device'], 0]);
     assert.deepEqual([await logins.endAll('ann'), await logins.endAll('bob')], [0, 0]);
+  });
+
+  it("ties a login from the application's own token to the record that issued it", async () => {
+    const [logins, store] = [expressLogins(memory), new session.MemoryStore()];
+    const browser = (await serve(sessions(store), logins))();
+    const resume = (user: string) => {
+      store.clear();
+      return browser(`resume/${user}`);
+    };
+    await browser('remember/ann');
+    assert.deepEqual(await resume('bob'), [false, null]);
+    assert.deepEqual(await resume('ann'), [true, 'ann']);
+    assert.deepEqual([await browser('kinds'), await browser('others')], [['device'], 403]);
+    await browser('password/ann');
+    assert.deepEqual([await browser('others'), await resume('ann')], [0, [true, 'ann']]);
+    assert.deepEqual([await logins.endAll('ann'), await resume('ann')], [1, [false, null]]);
+    assert.equal(await logins.endAll('ann'), 0);
   });
 
   it('accepts an ID that the session stores as text', async () => {
