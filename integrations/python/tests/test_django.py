@@ -129,6 +129,14 @@ class SessionTest(Case):
         self.assertIn(auth.SESSION_KEY, SessionStore(request.session.session_key))
         self.assertEqual(device_count(self.ann), 1)
 
+    def test_a_login_with_a_cookie_from_before_a_reset_ends_no_device(self):
+        laptop = logged_in(self.ann)
+        self.ann.set_password("new")
+        self.ann.save()
+        phone = logged_in(self.ann)
+        laptop.force_login(self.ann)
+        self.assertEqual([name_of(phone), name_of(laptop)], ["ann", "ann"])
+
     def test_a_later_expiry_extends_the_record(self):
         session = request_of(logged_in(self.ann)).session
         session.set_expiry(10_000_000)

@@ -161,8 +161,8 @@ class CheckedSession(SessionBase):
         meta = request.META if request else {}
         try:
             user, agent, address = user_id(self[SESSION_KEY]), meta.get("HTTP_USER_AGENT"), meta.get("REMOTE_ADDR")
-            if self._login is None or self._login.user != user:
-                self._auth_hash = self.get(HASH_SESSION_KEY)
+            # A login into a session from before a password reset is no password change.
+            self._auth_hash = self.get(HASH_SESSION_KEY)
             self.store_login(get_logins().start(self._login, user, self.get_expiry_age(), agent, address))
         except Exception as error:
             self._failure = error
