@@ -68,6 +68,24 @@ describe('a Hono application', () => {
     assert.equal(await refused.destroyByUser('hono'), 1);
   });
 
+  it("lists a user's devices, and ends one", async () => {
+    const { store } = open({ user: ({ user }) => user as string | undefined });
+    const apps = [serve(store), serve(store)];
+    for (const { browser } of apps) await browser.get('/login/ada');
+    const listed = await store.devices('ada');
+    const id = listed[0]?.id ?? '';
+    const ended = [await store.destroyDevice('bob', id), await store.destroyDevice('ada', id)];
+    assert.deepEqual(
+      [listed.map(({ fields }) => fields.user), ended],
+      [
+        ['ada', 'ada'],
+        [false, true],
+      ],
+    );
+    const pages = await Promise.all(apps.map(({ browser }) => browser.get('/')));
+    assert.equal(pages.filter(({ body }) => JSON.stringify(body).includes('ada')).length, 1);
+  });
+
   it('ends sessions at the end of their lifetime', async () => {
     const { store: sessions, metadata } = open({ lifetimeMs: 600_000 });
     await serve(sessions).browser.get('/login/ada');

@@ -69,6 +69,24 @@ describe('a Koa application', () => {
     assert.deepEqual((await browser.get('/')).body, { user: 'ada' });
   });
 
+  it("lists a user's devices, and ends one", async () => {
+    const { store } = open({ user: ({ user }) => user as string | undefined });
+    const apps = await Promise.all([serve(store), serve(store)]);
+    for (const { browser } of apps) await browser.get('/login/ada');
+    const listed = await store.devices('ada');
+    const id = listed[0]?.id ?? '';
+    const ended = [await store.destroyDevice('bob', id), await store.destroyDevice('ada', id)];
+    assert.deepEqual(
+      [listed.map(({ fields }) => fields.user), ended],
+      [
+        ['ada', 'ada'],
+        [false, true],
+      ],
+    );
+    const pages = await Promise.all(apps.map(({ browser }) => browser.get('/')));
+    assert.equal(pages.filter(({ body }) => JSON.stringify(body).includes('ada')).length, 1);
+  });
+
   it('logs a user out everywhere', async () => {
     const { store } = open({ user: ({ user }) => user as string | undefined });
     const devices = await Promise.all([serve(store), serve(store)]);

@@ -132,6 +132,15 @@ describe('a React Router session storage', () => {
     }
   });
 
+  it("lists a user's devices, and ends one", async () => {
+    const { login, getSession, devices, destroyDevice } = open({ user: (session) => session.user as string });
+    const [phone, laptop] = [await login(), await login()];
+    const listed = await devices('ada', (await getSession(laptop)).id);
+    const id = listed.find(({ isCurrent }) => !isCurrent)?.id ?? '';
+    assert.deepEqual([await destroyDevice('bob', id), await destroyDevice('ada', id)], [false, true]);
+    assert.deepEqual([(await getSession(phone)).data, (await getSession(laptop)).data], [{}, { user: 'ada' }]);
+  });
+
   it('logs a user out everywhere', async () => {
     const { login, destroyByUser, stored } = open({ user: (session) => session.user as string });
     await Promise.all([login(), login()]);
