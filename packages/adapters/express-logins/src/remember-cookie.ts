@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Cookie } from 'express-session';
 
-export interface Remembered {
+interface Remembered {
   readonly secret: string;
   /** The record's TTL, which a shorter session must not replace. */
   readonly ttlMs: number;
