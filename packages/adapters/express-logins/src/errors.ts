@@ -28,7 +28,9 @@ export function explained(failure: unknown): LoginsError {
   if (/^(WRONGPASS|NOAUTH)/.test(message))
     return misconfigured('the token was refused. Put one from `holdfast token create NAME --role app` into the URL.');
   if (/^NOPERM/.test(message))
-    return misconfigured('the token may not do this. It needs the role app, and a scope that includes the prefix.');
+    return misconfigured(
+      "the token may not do this. It needs the role app, and a scope that includes the URL's database and the prefix.",
+    );
   const isReply = /^[A-Z]{3,} /.test(message);
   const problem = isReply
     ? `the server replied ${message}`
