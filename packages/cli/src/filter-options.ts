@@ -1,5 +1,5 @@
 /** The options with which `list`, `count` and `delete` select sessions. */
-import { type Databases, hasTimes, inLogTime, locate, Selection } from '@holdfast/api-json';
+import { hasTimes, inLogTime, locate, Selection } from '@holdfast/api-json';
 import { DATABASES_MAX, isInOtherDatabase, type ListFilter } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import type { ClusterOptions } from './command.ts';
@@ -24,8 +24,8 @@ export function withFilterOptions(command: Command, adapt = (option: Option): Op
   const duration = (flag: string) => durationOption(flag, 0);
   const times = Object.entries({ created: 'created', accessed: 'last accessed', expires: 'expiring' });
   const options = [
-    new Option('--user <user>', 'belonging to this user, in any database'),
-    new Option('--prefix <prefix>', 'with this id prefix; in database 0, unless --db or --user is given'),
+    new Option('--user <user>', 'belonging to this user; in any database, unless --db or --prefix is given'),
+    new Option('--prefix <prefix>', 'with this id prefix; in database 0, unless --db is given'),
     databaseOption('in this Redis database'),
     new Option('--tag <tag>', 'with this tag'),
     ...times.flatMap(([name, what]) =>
@@ -41,10 +41,6 @@ export function withFilterOptions(command: Command, adapt = (option: Option): Op
   ];
   for (const option of options) command.addOption(adapt(option));
   return command;
-}
-
-export function databasesOf({ db, user }: FilterOptions): Databases {
-  return db ?? (user === undefined ? undefined : 'all');
 }
 
 /**
@@ -85,24 +81,29 @@ export function filterOf(options: FilterOptions, nowMs: number): ListFilter {
 /** Warns if a prefix without `--db`, which selects database 0, has matches in other databases too. */
 export async function otherDatabaseWarnings(
   client: SessionClient,
-  filter: ListFilter,
+  { prefix, user }: ListFilter,
   options: FilterOptions,
 ): Promise<string[]> {
-  const { prefix } = filter;
-  if (!prefix || isInOtherDatabase(prefix) || databasesOf(options) !== undefined) return [];
+  if (!prefix || isInOtherDatabase(prefix) || options.db !== undefined) return [];
+  const what = user === undefined ? 'keys' : 'sessions of this user';
+  const others = await otherDatabases(client, prefix, user).catch(() => []);
+  return others.map(
+    (db) => `this covered only database 0, but database ${db} has ${what} with this prefix: add --db ${db}`,
+  );
+}
+
+async function otherDatabases(client: SessionClient, prefix: string, user: string | undefined): Promise<number[]> {
   const firstOf = async (selection: Selection, limit: number) =>
     (await selection.list({ limit, cursor: null, withData: false }, { timeoutMs: ADVICE_TIMEOUT_MS })).items;
-  try {
-    // A token that is confined to database 0 sees no other one here, and so is spared refusals in the audit log. In each
-    // shard, the keys of other databases come first.
-    const sample = await firstOf(new Selection(client, {}, undefined), 1_000);
-    if (!sample.some(({ id }) => isInOtherDatabase(id))) return [];
-    const others = Array.from({ length: DATABASES_MAX - 1 }, (_, at) => at + 1);
-    const pages = await Promise.all(others.map((db) => firstOf(new Selection(client, { prefix }, db), 1)));
-    return others
-      .filter((_, at) => pages[at]?.length === 1)
-      .map((db) => `this covered only database 0, but database ${db} has keys with this prefix: add --db ${db}`);
-  } catch {
-    return [];
+  const others = Array.from({ length: DATABASES_MAX - 1 }, (_, at) => at + 1);
+  if (user !== undefined) {
+    const sessions = await firstOf(new Selection(client, { user, prefix }, 'all'), 1_000);
+    return others.filter((db) => sessions.some(({ id }) => locate(id).db === db));
   }
+  // A token that is confined to database 0 sees no other one here, and so is spared refusals in the audit log. In each
+  // shard, the keys of other databases come first.
+  const sample = await firstOf(new Selection(client, {}, undefined), 1_000);
+  if (!sample.some(({ id }) => isInOtherDatabase(id))) return [];
+  const pages = await Promise.all(others.map((db) => firstOf(new Selection(client, { prefix }, db), 1)));
+  return others.filter((_, at) => pages[at]?.length === 1);
 }

@@ -1,5 +1,5 @@
 /** Finds the reasons why a user may still be logged in after a deletion by user. */
-import { type Databases, locate, Selection } from '@holdfast/api-json';
+import { locate, Selection } from '@holdfast/api-json';
 import { isRequestError } from '@holdfast/protocol';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
@@ -13,15 +13,15 @@ const call = { timeoutMs: ADVICE_TIMEOUT_MS };
 interface UserDeletion {
   readonly user: string;
   readonly prefix: string | undefined;
-  readonly databases: Databases;
+  readonly db: number | undefined;
 }
 
 /** Call this before the deletion. Whether an application's prefix holds a login record of the user. */
 export async function usesLoginRecords(client: SessionClient, deletion: UserDeletion): Promise<boolean> {
-  const { user, prefix, databases } = deletion;
+  const { user, prefix, db } = deletion;
   if (prefix === undefined) return false;
   const request = { limit: 1_000, cursor: null, withData: false };
-  const page = await new Selection(client, { user, prefix }, databases).list(request, call).catch(() => undefined);
+  const page = await new Selection(client, { user, prefix }, db).list(request, call).catch(() => undefined);
   return page !== undefined && page.items.length > 0 && page.items.every(({ id }) => loginRecord.test(id));
 }
 
@@ -58,15 +58,12 @@ export async function missedSessionWarnings(
   return warnings;
 }
 
-async function examine(client: SessionClient, { prefix, databases }: UserDeletion) {
+async function examine(client: SessionClient, { prefix, db }: UserDeletion) {
   const users = new Set<string>();
   let [examined, hasUserless] = [0, false];
-  // For all databases, the prefix is checked here, because a scoped token may not ask for each of them.
-  const isLocal = databases === 'all' || prefix === undefined;
-  for await (const { id, metadata } of new Selection(client, isLocal ? {} : { prefix }, databases).items(call)) {
+  for await (const { id, metadata } of new Selection(client, prefix === undefined ? {} : { prefix }, db).items(call)) {
     if (++examined > EXAMINED_MAX) return { users, hasUserless, isComplete: false };
-    const { db, key } = locate(id);
-    if (db === null || ![key, id].some((name) => name.startsWith(prefix ?? ''))) continue;
+    if (locate(id).db === null) continue;
     if (metadata.user === null) hasUserless = true;
     else users.add(metadata.user);
   }
@@ -75,7 +72,7 @@ async function examine(client: SessionClient, { prefix, databases }: UserDeletio
 
 /** Looks up the likely spellings, and those among the examined users. */
 async function otherSpellings(client: SessionClient, deletion: UserDeletion, seen: Set<string>): Promise<string[]> {
-  const { user, prefix, databases } = deletion;
+  const { user, prefix, db } = deletion;
   const [bare, folded] = [user.trim(), user.trim().toLowerCase()];
   const spellings = new Set([
     ...[bare, folded, bare.toUpperCase(), folded.replace(/^./u, (first) => first.toUpperCase())],
@@ -85,7 +82,7 @@ async function otherSpellings(client: SessionClient, deletion: UserDeletion, see
   const warnings: string[] = [];
   for (const other of spellings) {
     if (other === user || other === '' || warnings.length === SPELLINGS_NAMED_MAX) continue;
-    const selection = new Selection(client, { user: other, ...(prefix !== undefined && { prefix }) }, databases);
+    const selection = new Selection(client, { user: other, ...(prefix !== undefined && { prefix }) }, db);
     const count = await selection.count(call).catch((error: unknown) => {
       // A spelling can be too long for a user.
       if (isRequestError(error) && error.code === 'TOO_LARGE') return 0;

@@ -93,20 +93,14 @@ describe('session commands in Redis databases', () => {
     });
 
     it(`count and delete a user's sessions of one application in database ${db}`, async () => {
-      const fill = async () => {
-        for (const key of ['shop:a', 'shop:b', 'blog:a']) await logIn(db, key, '42');
-        await logIn(db, 'shop:c', '43');
-        await logIn(other, 'wiki:a', '42');
-      };
-      await fill();
+      for (const key of ['shop:a', 'shop:b', 'blog:a']) await logIn(db, key, '42');
+      await logIn(db, 'shop:c', '43');
+      await logIn(other, 'wiki:a', '42');
       assert.deepEqual(await json(`count --db ${db} --distinct-users`), { count: 4, users: 2, withoutUser: 0 });
-      for (const flags of ['', ` --db ${db}`]) {
-        await fill();
-        assert.equal(await out(`count --user 42 --prefix shop:${flags}`), '2');
-        const { stdout, stderr } = await run(`delete --user 42 --prefix shop:${flags}`);
-        assert.deepEqual([stdout, stderr], ['2\n', '']);
-        assert.deepEqual((await redis.keys('*')).sort(), ['blog:a', 'shop:c']);
-      }
+      assert.equal(await out(`count --user 42 --prefix shop: --db ${db}`), '2');
+      const { stdout, stderr } = await run(`delete --user 42 --prefix shop: --db ${db}`);
+      assert.deepEqual([stdout, stderr], ['2\n', '']);
+      assert.deepEqual((await redis.keys('*')).sort(), ['blog:a', 'shop:c']);
       assert.equal(await out(`delete --user 42 --db ${db}`), '1');
       assert.deepEqual(await connections[other].keys('*'), ['wiki:a']);
     });
@@ -162,11 +156,31 @@ describe('session commands in Redis databases', () => {
       writeFileSync(file, await out(`token create shop${db} --role app --prefix shop: --db ${db}`), { mode: 0o600 });
       for (const each of [0, 5] as const) await logIn(each, 'shop:a', '42');
       assert.equal(await out(`count --db ${db} --prefix shop:x --token-file ${file}`), '0');
-      const { stdout, stderr } = await run(`delete --user 42 --prefix shop: --token-file ${file}`);
+      const { stdout, stderr } = await run(`delete --user 42 --db ${db} --prefix shop: --token-file ${file}`);
       assert.deepEqual([stdout, stderr], ['1\n', '']);
       if (db === 0) assert.equal((await run(`count --prefix shop: --token-file ${file}`)).stderr, '');
     }
     assert.deepEqual(refusals, []);
+  });
+
+  it("keep a user's prefix in database 0, and name the database with further sessions", async () => {
+    for (const db of [0, 5] as const) await logIn(db, 'sess:a', '42');
+    const { items } = await json('list --user 42 --prefix sess:');
+    assert.deepEqual([items.length, items[0].id, await out('count --user 42 --prefix sess:')], [1, 'sess:a', '1']);
+    const { stdout, stderr } = await run('delete --user 42 --prefix sess:');
+    assert.deepEqual([stdout, await connections[5].dbsize()], ['1\n', 1]);
+    assert.match(stderr, /database 5 has sessions of this user with this prefix: add --db 5/);
+    assert.equal((await run('count --user 43 --prefix sess:')).stderr, '');
+  });
+
+  it("refuse a user's prefix outside the token's scope", async () => {
+    await using directory = await temporaryDirectory();
+    const file = join(directory.path, 'token');
+    writeFileSync(file, await out('token create blog --role app --prefix blog:'), { mode: 0o600 });
+    for (const command of ['list', 'count', 'delete']) {
+      const { stderr } = await run(`${command} --user 42 --prefix shop: --json --token-file ${file}`);
+      assert.equal(JSON.parse(stderr).error?.code, 'FORBIDDEN');
+    }
   });
 
   describe('a deletion by user', () => {
@@ -181,7 +195,7 @@ describe('session commands in Redis databases', () => {
     it('does not warn of the other keys of an application with login records', async () => {
       await logIn(5, `shop:login:d${'a'.repeat(31)}`, '42');
       await connections[5].set('shop:session:1', 1);
-      assert.equal((await run('delete --user 42 --prefix shop:')).stderr, '');
+      assert.equal((await run('delete --user 42 --db 5 --prefix shop:')).stderr, '');
     });
 
     it('names other spellings of the user as text, whatever its count', async () => {

@@ -4,7 +4,6 @@ import { checkCommand, checkQuery, type ListFilter, limits } from '@holdfast/pro
 import type { Command, Option } from 'commander';
 import { audited, type WriteOptions, warnAfterResult, withClient, writeCommand, writeOptions } from '../command.ts';
 import {
-  databasesOf,
   type FilterOptions,
   filterByCluster,
   filterOf,
@@ -77,10 +76,10 @@ function checkConditions(filter: ListFilter, { requestId, db }: DeleteOptions): 
 async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Promise<void> {
   checkConditions(given, options);
   const { user, prefix } = given;
-  const databases = databasesOf(options);
+  const { db } = options;
   await withClient(io, options, async (client, output) => {
     const filter = await filterByCluster(io, client, options);
-    const byUser = user === undefined ? undefined : { user, prefix, databases };
+    const byUser = user === undefined ? undefined : { user, prefix, db };
     const hasRecords = byUser !== undefined && (await usesLoginRecords(client, byUser));
     let steps = 0;
     const onProgress = (deleted: number) => {
@@ -88,12 +87,10 @@ async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Pr
       // Sessions are deleted in batches, and a single batch needs no progress line.
       if (steps > 1) output.hint(`deleted ${deleted} so far`);
     };
-    const deleted = await new Selection(client, filter, databases).delete({ onProgress });
+    const deleted = await new Selection(client, filter, db).delete({ onProgress });
     print(output, deleted, '');
-    const warnings =
-      byUser === undefined
-        ? await otherDatabaseWarnings(client, filter, options)
-        : await missedSessionWarnings(client, byUser, deleted, hasRecords);
+    const warnings = await otherDatabaseWarnings(client, filter, options);
+    if (byUser !== undefined) warnings.push(...(await missedSessionWarnings(client, byUser, deleted, hasRecords)));
     warnAfterResult(io, options, warnings);
   });
 }

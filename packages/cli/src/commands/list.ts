@@ -5,7 +5,6 @@ import { checkQuery, decodeStored, type ListItem, limits } from '@holdfast/proto
 import type { Command } from 'commander';
 import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
 import {
-  databasesOf,
   type FilterOptions,
   filterByCluster,
   filterOf,
@@ -38,7 +37,7 @@ export function listCommand(io: Io): Command {
       checkQuery({ type: 'list', filter: filterOf(options, 0), ...request });
       await withClient(io, options, async (client, output) => {
         const filter = await filterByCluster(io, client, options);
-        const { items, cursor } = await new Selection(client, filter, databasesOf(options)).list(request);
+        const { items, cursor } = await new Selection(client, filter, options.db).list(request);
         if (output.json) output.document({ items: items.map((item) => documentOf(item, output)), cursor });
         else printTable(output, items, options);
         if (cursor !== null && !output.json) output.hint(`more: repeat with --cursor ${cursor}`);
@@ -76,7 +75,7 @@ export function countCommand(io: Io): Command {
       checkQuery({ type: 'count', filter: filterOf(options, 0) });
       await withClient(io, options, async (client, output) => {
         const filter = await filterByCluster(io, client, options);
-        const selection = new Selection(client, filter, databasesOf(options));
+        const selection = new Selection(client, filter, options.db);
         const totals = options.distinctUsers ? await countUsers(selection) : { count: await selection.count() };
         if (output.json) output.document(totals);
         else output.line(`${'users' in totals ? totals.users : totals.count}`);
