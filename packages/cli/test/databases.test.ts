@@ -183,6 +183,15 @@ describe('session commands in Redis databases', () => {
     }
   });
 
+  it('refuse to delete by a date that would count as milliseconds', async () => {
+    await connections[0].set('sess:a', 1);
+    for (const condition of ['--created-after 20991123', '--created-before 20991123', '--expires-after 2099']) {
+      const { exitCode, stderr } = await run(`delete --prefix sess: ${condition}`);
+      assert.deepEqual([exitCode, /counts as milliseconds/.test(stderr)], [2, true]);
+    }
+    assert.equal(await out('delete --prefix sess: --created-before 2099-11-23'), '1');
+  });
+
   describe('a deletion by user', () => {
     it('warns of sessions without a user, whatever its count', async () => {
       await logIn(5, 'sess:phone', 'ann');

@@ -18,6 +18,9 @@ import { idOf } from '../session-ids.ts';
 
 type DeleteOptions = WriteOptions & FilterOptions;
 
+/** A smaller number is a year, a date without dashes or a time in seconds. */
+const TIME_MS_MIN = 1e10;
+
 export function deleteCommand(io: Io): Command {
   const command = writeCommand(io, 'delete')
     .description(
@@ -55,7 +58,8 @@ async function deleteIds(io: Io, given: readonly string[], options: DeleteOption
   });
 }
 
-function checkConditions(filter: ListFilter, { requestId, db }: DeleteOptions): void {
+function checkConditions(filter: ListFilter, options: DeleteOptions): void {
+  const { requestId, db } = options;
   if (requestId !== undefined) {
     throw usageError(
       '--request-id retries a single request, but this deletion may need several',
@@ -68,6 +72,13 @@ function checkConditions(filter: ListFilter, { requestId, db }: DeleteOptions): 
     throw usageError(
       'these conditions match keys of every kind in every database, including queues and locks',
       'add --prefix, --user, --tag or --db',
+    );
+  }
+  for (const [name, value] of Object.entries(options)) {
+    if (!/(Before|After)$/.test(name) || value === 0 || value >= TIME_MS_MIN) continue;
+    throw usageError(
+      `the time ${value} counts as milliseconds since 1970, so it would match every session or none`,
+      'write it as 2026-11-23T06:20:00Z',
     );
   }
   checkQuery({ type: 'count', filter });
