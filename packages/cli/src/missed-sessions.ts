@@ -3,6 +3,7 @@ import { locate, Selection } from '@holdfast/api-json';
 import { isRequestError } from '@holdfast/protocol';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
+import { definedOf } from './parse.ts';
 
 /** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
 const EXAMINED_MAX = 10_000;
@@ -16,16 +17,15 @@ interface UserDeletion {
   readonly db: number | undefined;
 }
 
-/** Call this before the deletion. Whether an application's prefix holds a login record of the user. */
+/** Call this before the deletion. Whether the user has sessions, and all are login records. */
 export async function usesLoginRecords(client: SessionClient, deletion: UserDeletion): Promise<boolean> {
   const { user, prefix, db } = deletion;
-  if (prefix === undefined) return false;
   const request = { limit: 1_000, cursor: null, withData: false };
-  const page = await new Selection(client, { user, prefix }, db).list(request, call).catch(() => undefined);
+  const page = await new Selection(client, definedOf({ user, prefix }), db).list(request, call).catch(() => undefined);
   return page !== undefined && page.items.length > 0 && page.items.every(({ id }) => loginRecord.test(id));
 }
 
-/** @param hasRecords the application's logins depend on login records, so its other keys need no user */
+/** @param hasRecords the result of `usesLoginRecords`. The other keys of such an application need no user. */
 export async function missedSessionWarnings(
   client: SessionClient,
   deletion: UserDeletion,
@@ -39,10 +39,16 @@ export async function missedSessionWarnings(
     );
   }
   try {
-    const { users, hasUserless, isComplete } = await examine(client, deletion);
+    const { users, hasUserless, hasOnlyRecords, isComplete } = await examine(client, deletion);
     warnings.push(...(await otherSpellings(client, deletion, users)));
-    if (hasRecords) return warnings;
-    if (hasUserless) {
+    // After an earlier deletion, only the other users' sessions show that the application has login records.
+    if (deleted === 0 ? users.size > 0 && hasOnlyRecords : hasRecords) {
+      if (deletion.prefix === undefined && (hasUserless || !isComplete)) {
+        warnings.push(
+          'if an application without a login package shares this cluster, its logins that have no user were not deleted. To cover only one application, add its --db and --prefix',
+        );
+      }
+    } else if (hasUserless) {
       warnings.push(
         'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/redis-users.md',
       );
@@ -60,14 +66,17 @@ export async function missedSessionWarnings(
 
 async function examine(client: SessionClient, { prefix, db }: UserDeletion) {
   const users = new Set<string>();
-  let [examined, hasUserless] = [0, false];
-  for await (const { id, metadata } of new Selection(client, prefix === undefined ? {} : { prefix }, db).items(call)) {
-    if (++examined > EXAMINED_MAX) return { users, hasUserless, isComplete: false };
+  let [examined, hasUserless, hasOnlyRecords] = [0, false, true];
+  for await (const { id, metadata } of new Selection(client, definedOf({ prefix }), db).items(call)) {
+    if (++examined > EXAMINED_MAX) return { users, hasUserless, hasOnlyRecords, isComplete: false };
     if (locate(id).db === null) continue;
     if (metadata.user === null) hasUserless = true;
-    else users.add(metadata.user);
+    else {
+      users.add(metadata.user);
+      hasOnlyRecords &&= loginRecord.test(id);
+    }
   }
-  return { users, hasUserless, isComplete: true };
+  return { users, hasUserless, hasOnlyRecords, isComplete: true };
 }
 
 /** Looks up the likely spellings, and those among the examined users. */
@@ -82,7 +91,7 @@ async function otherSpellings(client: SessionClient, deletion: UserDeletion, see
   const warnings: string[] = [];
   for (const other of spellings) {
     if (other === user || other === '' || warnings.length === SPELLINGS_NAMED_MAX) continue;
-    const selection = new Selection(client, { user: other, ...(prefix !== undefined && { prefix }) }, db);
+    const selection = new Selection(client, definedOf({ user: other, prefix }), db);
     const count = await selection.count(call).catch((error: unknown) => {
       // A spelling can be too long for a user.
       if (isRequestError(error) && error.code === 'TOO_LARGE') return 0;

@@ -202,9 +202,11 @@ describe('session commands in Redis databases', () => {
     });
 
     it('does not warn of the other keys of an application with login records', async () => {
-      await logIn(5, `shop:login:d${'a'.repeat(31)}`, '42');
+      for (const user of ['1', '2']) await logIn(5, `shop:login:d${user.repeat(31)}`, user);
       await connections[5].set('shop:session:1', 1);
-      assert.equal((await run('delete --user 42 --db 5 --prefix shop:')).stderr, '');
+      assert.equal((await run('delete --user 1 --db 5 --prefix shop:')).stderr, '');
+      assert.match((await run('delete --user 1 --db 5 --prefix shop:')).stderr, /^warning: no matching session.*\n$/);
+      assert.match((await run('delete --user 2')).stderr, /^warning: if an application without a login package.*\n$/);
     });
 
     it('names other spellings of the user as text, whatever its count', async () => {

@@ -177,6 +177,17 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     });
   }
 
+  it('do not suspect the other keys of an application with login records', async () => {
+    for (const user of ['ann', 'bob']) await client.store(`shop:login:d${secret()}`, '{}', { user });
+    await client.store(`sess:${secret()}`, 1);
+    await search({ User: 'ann' });
+    await click('Log out everywhere');
+    await confirm('Log out');
+    await page.getByText(/^1 session deleted\. If an application without a login package/).waitFor();
+    await see(/^0 sessions/);
+    await see('If an application without a login package');
+  });
+
   it('end one session, and not another whose ID begins alike', async () => {
     for (const id of ['s1', 's10']) await client.store(id, 1, { user: 'bob', tags: [`device:${id} device`] });
     await search({ User: 'bob' });

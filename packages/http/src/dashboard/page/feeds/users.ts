@@ -57,8 +57,11 @@ export async function endSession({ id, metadata: { user } }: SessionItem): Promi
 
 /** The reasons why a search for a user may miss logins. */
 export interface Doubts {
-  /** `unknown`: there are more sessions than were examined. */
-  readonly userless: 'some' | 'none' | 'unknown';
+  /**
+   * `unknown`: there are more sessions than were examined. `elsewhere`: the user's applications have login records, so
+   * only another application can have logins without a user.
+   */
+  readonly userless: 'some' | 'none' | 'unknown' | 'elsewhere';
   /** Users with sessions whose names differ only in letter case or surrounding white space. */
   readonly spellings: readonly string[];
 }
@@ -79,10 +82,12 @@ export async function findDoubts({ user, ...within }: UserSearch, found: readonl
     return page?.items.length ? [other] : [];
   });
   const spellings = (await Promise.all(existing)).flat();
+  const userless = users.includes(null) ? 'some' : sample?.cursor === null ? 'none' : 'unknown';
   // The logins of an application with login records do not depend on its other keys.
-  const hasRecords = within.prefix !== undefined && found.length > 0 && found.every(({ id }) => loginRecordOf(id));
-  if (!hasRecords && users.includes(null)) return { userless: 'some', spellings };
-  return { userless: hasRecords || sample?.cursor === null ? 'none' : 'unknown', spellings };
+  const logins = found.length > 0 ? found : (sample?.items ?? []).filter(({ metadata }) => metadata.user !== null);
+  const hasRecords = logins.length > 0 && logins.every(({ id }) => loginRecordOf(id));
+  if (!hasRecords || userless === 'none') return { userless, spellings };
+  return { userless: within.prefix === undefined ? 'elsewhere' : 'none', spellings };
 }
 
 /** Times are ISO-8601. An event that concerns all users, such as a restore, has only `endedAt`. */
