@@ -50,6 +50,10 @@ describe('the audit log of deletions', () => {
     assert.deepEqual(await linesOf(() => redis.del('secret:3')), []);
     assert.deepEqual(await linesOf(() => httpDelete('?user=ann')), byUser('deleted=3'));
     assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web')), byUser('deleted=3'));
+    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web', { 'holdfast-tool': 'cron' })), [
+      'local delete-matching deleted=3 tool="cron"',
+      ...byUser('deleted=3 tool="cron"'),
+    ]);
     assert.deepEqual(await linesOf(() => run('delete --user ann')), byUser('deleted=3 tool="cli"'));
   });
 

@@ -77,9 +77,9 @@ export class Requester extends Operations {
     // A missing filter is left for the base class to refuse.
     const { user, prefix, ...others } = filter ?? {};
     if (user === undefined && hasAccess(principal, 'write')) service.audit.deletionByFilter(principal);
-    // With further conditions, a deletion by user sends only deletions by ID, which are audited for a tool alone.
+    // With further conditions, a deletion by user sends only deletions by ID, which do not name the user.
     const isListed = options?.except !== undefined || Object.keys(others).length > 0;
-    if (user === undefined || !isListed || principal.tool !== undefined) return super.deleteMatching(filter, options);
+    if (user === undefined || !isListed) return super.deleteMatching(filter, options);
     const deletion = deletionByUser(user, prefix);
     try {
       const deleted = await super.deleteMatching(filter, options);
