@@ -23,7 +23,7 @@ return [
     'guards' => null,
 
     // With false, the package neither records nor checks logins.
-    'logins' => env('HOLDFAST_LOGINS', true),
+    'logins' => !in_array(env('HOLDFAST_LOGINS'), [false, '0'], true),
 
     // With false, phpredis again returns false for a failed command, and Laravel's own session handler is used.
     'strict_redis' => env('HOLDFAST_STRICT_REDIS', true),
