@@ -144,7 +144,9 @@ final class Guards
             return new StandIn(app()->isProduction(), $this->isTest() ? null : app('log'));
         }
         if ($url === '') {
-            $name = config('holdfast.connection') ?? config('session.connection');
+            // With the driver "database", this setting names an SQL connection.
+            $ofSessions = config('session.driver') === 'database' ? null : config('session.connection');
+            $name = config('holdfast.connection') ?? $ofSessions;
 
             return new RedisConnection(fn () => app('redis')->connection($name)->client());
         }
