@@ -99,6 +99,9 @@ final class Guards
         $isProtected = in_array($event->guard, $this->names(), true);
         if ($this->request !== null && $isProtected) {
             $this->guard($event->guard)->handle($event);
+        } elseif ($isProtected && $this->isRecalledWithoutSession($event)) {
+            unset($this->guards[$event->guard]);
+            $this->guard($event->guard)->handle($event);
         } elseif ($event instanceof Login || $event instanceof Authenticated) {
             $this->reportUnseen($event->guard, $isProtected);
         }
@@ -113,6 +116,13 @@ final class Guards
                 $this->guard($name)->endAll($user->getAuthIdentifier());
             }
         }
+    }
+
+    /** A guard accepts its "remember me" cookie wherever cookies are decrypted, even on a route without a session. */
+    private function isRecalledWithoutSession(object $event): bool
+    {
+        return $event instanceof Login && !request()->hasSession()
+            && auth($event->guard)->viaRemember() && auth($event->guard)->getUser() === $event->user;
     }
 
     /** Fails a request whose session has a login that the package has not checked. */

@@ -113,6 +113,25 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertStringContainsString('Let it extend', $this->visit('desk', '/with/own/middleware')['error']);
     }
 
+    public function testRememberedLoginOnRouteWithoutSession(): void
+    {
+        Route::get('/without/a/session', fn () => ['user' => Auth::user()?->name])->middleware(Illuminate\Cookie\Middleware\EncryptCookies::class);
+        $this->visit('desk', '/login/ann?password=secret&remember=1');
+        $this->assertSame('ann', $this->visit('desk', '/without/a/session')->assertOk()['user']);
+        Logins::endAll(1);
+        $this->assertNull($this->visit('desk', '/without/a/session')->assertOk()['user']);
+    }
+
+    public function testUnsavedPasswordEndsNoDevice(): void
+    {
+        Route::get('/hide/the/password', function () {
+            unset(Auth::user()->password);
+        })->middleware('web');
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        $this->visit('desk', '/hide/the/password')->assertOk();
+        $this->assertSame('ann', $this->visit('laptop', '/')['user']);
+    }
+
     public function testWrongLimit(): void
     {
         config(['holdfast.limit' => 'two']);
