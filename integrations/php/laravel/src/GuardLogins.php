@@ -98,7 +98,12 @@ final class GuardLogins extends SessionLogins
             return;
         }
         [$id, $hash] = $this->passwordOf($user);
-        if ($id === $this->user() && $id === $this->password[0] && $hash !== $this->password[1]) {
+        if ($id !== $this->user() || $id !== $this->password[0] || $hash === $this->password[1]) {
+            return;
+        }
+        // The request may have hidden the password, or failed to save the new one.
+        $stored = $this->guard->getProvider()->retrieveById($user->getAuthIdentifier());
+        if ($stored === null || $this->passwordOf($stored) !== $this->password) {
             $this->renewAndEndOthers();
         }
     }
