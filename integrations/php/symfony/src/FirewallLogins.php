@@ -22,6 +22,7 @@ use Symfony\Component\Security\Core\Exception\AuthenticationException;
 use Symfony\Component\Security\Core\User\EquatableInterface;
 use Symfony\Component\Security\Core\User\PasswordAuthenticatedUserInterface;
 use Symfony\Component\Security\Http\RememberMe\ResponseListener;
+use TypeError;
 
 /** One request's logins in one firewall, or in the firewalls that share a context. */
 final class FirewallLogins extends SessionLogins
@@ -97,8 +98,12 @@ final class FirewallLogins extends SessionLogins
         }
         $this->untracked(function (): void {
             $session = $this->request()->getSession();
-            // The firewall also ignores a token that cannot be read.
-            $token = @unserialize((string) $session->get($this->tokenField));
+            // The firewall also ignores a token that cannot be read, as when its user's class has been renamed.
+            try {
+                $token = @unserialize((string) $session->get($this->tokenField));
+            } catch (TypeError) {
+                return;
+            }
             if (!$token instanceof TokenInterface || $token->getUser() === null) {
                 return;
             }
