@@ -170,6 +170,10 @@ final class FirewallLogins extends SessionLogins
         if (!$this->isOpen || $this->isIgnored) {
             return;
         }
+        // If the firewall has failed to load the user, as in an outage of SQL, the missing token is no logout.
+        if ($response->isServerError() && $this->savesToken() && $this->chain !== [] && !$this->tokens->getToken()) {
+            $this->request()->attributes->remove(self::FIREWALL_RUN);
+        }
         if ($this->savesToken()) {
             $this->start();
             if ($this->hasChangedPassword()) {

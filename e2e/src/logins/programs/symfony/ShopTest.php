@@ -49,6 +49,28 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->assertTrue($browser->getResponse()->headers->hasCacheControlDirective('must-revalidate'));
     }
 
+    public function testOutageOfAccountsEndsNoLogin(): void
+    {
+        $browser = $this->browser();
+        $this->visit($browser, '/login/eve?_username=eve&_password=secret&_remember_me=1');
+        Accounts::$isDown = true;
+        $browser->request('GET', '/');
+        Accounts::$isDown = false;
+        $this->assertResponseStatusCodeSame(500);
+        $this->assertTrue($browser->getRequest()->getSession()->has('_security_main'));
+        $this->assertSame('eve', $this->visit($browser, '/')['user']);
+    }
+
+    public function testSessionWithRenamedUserClass(): void
+    {
+        $browser = $this->browser();
+        $this->visit($browser, '/login/fay?_username=fay&_password=secret');
+        $session = $browser->getRequest()->getSession();
+        $session->set('_security_main', str_replace('"User"', '"Gone"', $session->get('_security_main')));
+        $session->save();
+        $this->assertNull($this->visit($browser, '/')['user']);
+    }
+
     public function testTwoFirewallsWithTheSameUser(): void
     {
         if (!getenv('HOLDFAST_TEST_URL')) $this->markTestSkipped('The stand-in forgets its records when the kernel reboots.');

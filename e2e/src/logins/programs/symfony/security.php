@@ -37,6 +37,8 @@ class User implements UserInterface, PasswordAuthenticatedUserInterface
 /** Every name has an account, whose password is `secret` until it is changed. */
 class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
 {
+    public static bool $isDown = false;
+
     public function loadUserByIdentifier(string $identifier): UserInterface
     {
         $file = $this->fileOf($identifier);
@@ -50,6 +52,7 @@ class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
 
     public function refreshUser(UserInterface $user): UserInterface
     {
+        if (self::$isDown) throw new RuntimeException('The database of accounts is down.');
         return $this->loadUserByIdentifier($user->getUserIdentifier());
     }
 
