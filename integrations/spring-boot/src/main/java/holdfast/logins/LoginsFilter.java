@@ -1,5 +1,6 @@
 package holdfast.logins;
 
+import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
 import jakarta.servlet.FilterChain;
 import jakarta.servlet.ServletException;
@@ -64,6 +65,9 @@ final class LoginsFilter implements Filter {
       logins = new RequestLogins(request, response, records, holder.get(), rememberMes.get());
       request.setAttribute(ATTRIBUTE, logins);
       logins.admit();
+    }
+    if (logins.hasFailed() && request.getDispatcherType() == DispatcherType.ERROR) {
+      response = new FailedResponse(response);
     }
     current.set(logins);
     try {

@@ -1,13 +1,17 @@
 package holdfast.logins;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.security.test.web.servlet.request.SecurityMockMvcRequestPostProcessors.csrf;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
 
+import jakarta.servlet.DispatcherType;
 import jakarta.servlet.http.Cookie;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -17,16 +21,26 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.annotation.Order;
+import org.springframework.http.HttpStatus;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.mock.web.MockHttpServletResponse;
 import org.springframework.mock.web.MockHttpSession;
+import org.springframework.security.authentication.InsufficientAuthenticationException;
+import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.test.context.support.WithMockUser;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.authentication.Http403ForbiddenEntryPoint;
+import org.springframework.security.web.authentication.HttpStatusEntryPoint;
+import org.springframework.security.web.authentication.LoginUrlAuthenticationEntryPoint;
 import org.springframework.security.web.authentication.rememberme.InMemoryTokenRepositoryImpl;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.request.MockHttpServletRequestBuilder;
@@ -171,6 +185,27 @@ class LoginsTest {
     assertThat(logins.endAll("eve")).isZero();
     assertThat(desk.page()).isEqualTo("fay on 1");
     assertThat(desk.restarted().page()).isEqualTo("fay on 1");
+  }
+
+  @Test
+  void keepsAFailureWhenTheErrorPageRequiresALogin(@Autowired FilterRegistrationBean<LoginsFilter> registration)
+      throws Exception {
+    var filter = registration.getFilter();
+    var nameless = new SecurityContextImpl(new TestingAuthenticationToken(new Object(), ""));
+    for (var entryPoint : List.of(
+        new LoginUrlAuthenticationEntryPoint("/login"),
+        new HttpStatusEntryPoint(HttpStatus.UNAUTHORIZED),
+        new Http403ForbiddenEntryPoint())) {
+      var request = new MockHttpServletRequest();
+      var response = new MockHttpServletResponse();
+      request.getSession().setAttribute("SPRING_SECURITY_CONTEXT", nameless);
+      assertThatThrownBy(() -> filter.doFilter(request, response, null)).isInstanceOf(LoginsException.class);
+      request.setDispatcherType(DispatcherType.ERROR);
+      response.setStatus(500);
+      filter.doFilter(request, response, (ignored, wrapped) ->
+          entryPoint.commence(request, (HttpServletResponse) wrapped, new InsufficientAuthenticationException("")));
+      assertThat(response.getStatus()).isEqualTo(500);
+    }
   }
 
   @Test
