@@ -8,9 +8,9 @@ import { watchResponses } from '../invariants/one-response.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import type { Violation } from '../invariants/violation.ts';
 import { watchExecutions } from '../model/ledger.ts';
-import { sometimesRollBack } from '../workload/ended-sessions.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
+import { sometimesRollBack } from './history.ts';
 import type { Incarnation } from './incarnation.ts';
 import type { MachineClock } from './machine-clock.ts';
 

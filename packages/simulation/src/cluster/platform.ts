@@ -9,9 +9,9 @@ import type { ApplyObserver } from '@holdfast/sessions';
 import { Ballast, checksum, DataDirectory, noCompression } from '@holdfast/storage';
 import { RESERVE_BYTES } from '../disk/disk-health.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
-import { historyLimitsOf } from '../workload/ended-sessions.ts';
 import type { World } from '../world/world.ts';
 import { type Hardware, NORMAL_MEMORY_SHARE } from './hardware.ts';
+import { historyLimitsOf } from './history.ts';
 import type { Incarnation } from './incarnation.ts';
 
 export const DATA_DIRECTORY = '/data';

@@ -8,8 +8,7 @@ import type { Account } from './ledger.ts';
 import type { Model } from './model.ts';
 import type { Unit } from './redis-units.ts';
 import { firstFit, unexplained, type Window } from './replies.ts';
-
-export type LoginWrite = RequestOf<'txn' | 'touch' | 'regenerate'>;
+import type { LoginWrite } from './user-commands.ts';
 
 /** Like `checkReply`. @throws {Violation} */
 export function checkLoginReply(

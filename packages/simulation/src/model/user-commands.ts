@@ -2,9 +2,11 @@
 import { type RequestOf, type Scope, storeCommand, type UserLimit } from '@holdfast/protocol';
 import { encodeText, idOf } from '@holdfast/redis/values';
 import type { Resp } from '../redis/resp-client.ts';
-import type { LoginWrite } from './login-replies.ts';
 import type { Unit, Words } from './redis-units.ts';
 import type { Expected } from './session-writes.ts';
+
+/** The writes of the commands on login records. */
+export type LoginWrite = RequestOf<'txn' | 'touch' | 'regenerate'>;
 
 export function isUserCommand({ commands, isTransaction }: Unit): boolean {
   return !isTransaction && commands[0]?.[0]?.startsWith('session.') === true;

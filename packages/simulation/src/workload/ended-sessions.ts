@@ -1,7 +1,6 @@
 /** Reads the history of ended sessions through every node, and compares it with the model. */
 import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { type HistoryItem, isRequestError, isRetryable } from '@holdfast/protocol';
-import type { HistoryLimits, SessionHistory } from '@holdfast/sessions';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
@@ -11,19 +10,6 @@ import type { World } from '../world/world.ts';
 const USERS_MAX = 4;
 const PAGES = 3;
 const RETRY_MS = 100;
-const DAY_MS = 86_400_000;
-
-/** Half of the seeds keep so little that they reach the limit of its size or age. */
-export function historyLimitsOf(seed: number): HistoryLimits {
-  return { retentionMs: seed % 4 === 2 ? 4_000 : DAY_MS, sizeBytesMax: seed % 4 === 3 ? 8_192 : 1_048_576 };
-}
-
-/** Makes some processes checkpoint like a release without a history, as after a rollback: they leave its rows alone. */
-export function sometimesRollBack({ seed, hasHealed }: World, history: SessionHistory, bootCounter: number): void {
-  if (hasHealed || seed % 3 !== 0 || (seed + bootCounter) % 2 !== 0) return;
-  const beginWrite = history.beginWrite.bind(history);
-  history.beginWrite = () => beginWrite().slice(0, 0);
-}
 
 /** Every item must have happened, as often as it is listed, and none may be missing since `completeSince`. */
 export async function checkEndedSessions(world: World, machines: readonly Machine[]): Promise<void> {
