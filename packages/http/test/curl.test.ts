@@ -56,6 +56,7 @@ describe('plain curl', () => {
     assert.equal((await curl('DELETE /v1/sessions/a')).deleted, 1);
     assert.equal((await curl('POST /v1/delete', '-d', '{"ids":["a","b"]}')).deleted, 1);
     assert.equal((await curl('DELETE /v1/sessions?user=bob')).deleted, 1);
+    assert.equal((await curl('GET /v1/history?user=bob')).items.length, 3);
     assert.equal((await curl('POST /v1/cleanup')).error, undefined);
     assert.equal((await curl('GET /v1/stats')).totalSessions, 0);
 
