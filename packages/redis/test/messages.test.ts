@@ -59,8 +59,7 @@ describe('subscribers of the Redis listener', () => {
           return wire.send(lines, 'until it closes');
         }),
       );
-      // Redis names the subcommand that it refuses too.
-      assert.equal(ours, expected?.replace(/'pubsub\|\w+'/g, "'pubsub'"));
+      assert.equal(ours, expected);
     }
   });
 
