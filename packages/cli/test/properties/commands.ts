@@ -74,6 +74,7 @@ export function useSamples() {
       proxy: ['--redis', ANY_PORT],
       save: [fresh, '{"n":2}', '--base-revision', '1'],
       watch: ['--from-revision', '1'],
+      history: ['--user', 'ann'],
       'backup create': [at(fresh)],
       'backup report': ['--forget'],
       restore: [at('backup'), '--merge'],
