@@ -10,6 +10,8 @@ export class LoginRecords implements Disposable {
 
   constructor(proxy: string) {
     this.#redis = connect(proxy);
+    // The proxy is restarted between the checks.
+    this.#redis.on('error', () => {});
   }
 
   /** Logs in on another device, under a limit of two. The last call's device must stay logged in, and no earlier one. */
