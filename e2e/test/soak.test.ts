@@ -8,7 +8,7 @@ import type { Sample } from '../src/soak/samples.ts';
 import { slopesOf } from '../src/soak/slopes.ts';
 
 const MEBIBYTE = 1_048_576;
-const noCounts = { requests: 0, failures: 0, logouts: 0, connections: 0, jobs: 0, deletions: 0 };
+const noCounts = { requests: 0, failures: 0, logouts: 0, records: 0, connections: 0, jobs: 0, deletions: 0 };
 
 /** One sample a minute, of a steady node and proxy unless `change` says otherwise. */
 function hourOf(change: (minute: number) => Partial<Sample>): Sample[] {

@@ -26,6 +26,7 @@ const HOUR_MS = 3_600_000;
  * history and the first map of `RecentChanges`, and grow the second to its full capacity. Their data fills the retained log.
  */
 const FILLERS = 100_000;
+const SMALL_HISTORY = '1M';
 const UNSET = Number.MAX_SAFE_INTEGER;
 
 const options = integerOptions(
@@ -62,6 +63,7 @@ const sessions = options.sessions === UNSET ? Math.min(100_000, 100 * options.ra
 const siteOptions: SiteOptions = {
   sessions,
   fillers: isSmoke ? 100 : FILLERS,
+  historySize: isSmoke ? SMALL_HISTORY : '32M',
   visitTtlMs: scaled(60_000, 500),
   churn: options.churn,
   // A smoke run installs nothing.
@@ -74,7 +76,7 @@ const siteOptions: SiteOptions = {
 /** On a cluster of its own, because a leak could hide below the memory that full load leaves allocated. */
 async function halfOfCapacity(): Promise<number> {
   const capacity = await withSite(
-    { ...siteOptions, backupEveryMs: 120_000, jobsPerSecond: 0, fillers: 0 },
+    { ...siteOptions, backupEveryMs: 120_000, jobsPerSecond: 0, fillers: 0, historySize: SMALL_HISTORY },
     async ({ traffic }) => {
       await traffic.saturate(scaled(10_000, 500));
       return traffic.saturate(scaled(60_000, 1_000));
@@ -172,7 +174,8 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   await traffic[Symbol.asyncDispose]();
   await Promise.all(cluster.nodes.map((node) => node.stop()));
 
-  const { requests, failures, logouts, connections, jobs, deletions } = traffic.counts;
+  const { requests, failures, logouts, records, connections, jobs, deletions } = traffic.counts;
+  const deletedJobs = deletions - records - logouts;
   const tombstones = await tombstonesOf(cluster.nodes[0]?.dataDirectory ?? '');
   const tombstoneBytes = tombstones.sizeBytes / Math.max(1, deletions);
   const minutes = samples.map(({ atMs }) => atMs / 60_000);
@@ -202,7 +205,8 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   const retained = [
     ['retained', 'measured', 'the manual allows'],
     ['tombstones of logouts', `${tombstones.counts.logouts}`, `${logouts}`],
-    ['tombstones of jobs', `${tombstones.counts.jobs}`, `${deletions - logouts}`],
+    ['tombstones of login records', `${tombstones.counts.records}`, `${records}`],
+    ['tombstones of jobs', `${tombstones.counts.jobs}`, `${deletedJobs}`],
     ['other tombstones', `${tombstones.counts.others}`, `${othersMax}`],
     ['bytes of tombstones', `${tombstones.sizeBytes}`, `${tombstones.allowedBytes}`],
     ['write-ahead log, peak', mebibytes(logBytes), mebibytes(manual.logBytes)],
@@ -222,10 +226,8 @@ async function soak(site: Site, rate: number): Promise<string[]> {
       `the event streams reported ${streamedLogouts.join(', ')} of ${logouts} logouts`,
     ],
     [tombstones.counts.logouts === logouts, `${logouts} logouts left ${tombstones.counts.logouts} tombstones`],
-    [
-      tombstones.counts.jobs === deletions - logouts,
-      `${deletions - logouts} deleted jobs left ${tombstones.counts.jobs} tombstones`,
-    ],
+    [tombstones.counts.records === records, `${records} deleted records left ${tombstones.counts.records} tombstones`],
+    [tombstones.counts.jobs === deletedJobs, `${deletedJobs} deleted jobs left ${tombstones.counts.jobs} tombstones`],
     [tombstones.counts.others <= othersMax, `${tombstones.counts.others} tombstones of other keys were kept`],
     // A few tombstones do not fill their blocks.
     [tombstones.sizeBytes <= tombstones.allowedBytes || logouts < 1_000, 'tombstones are larger than the manual says'],

@@ -8,6 +8,7 @@ import { loadLevelDb } from '../../../packages/storage/src/engine/leveldb/load-l
 import { checksum, openEngine } from '../../../packages/storage/src/index.ts';
 import { blockKey } from '../../../packages/tables/src/blocks/keys.ts';
 import { jobKey } from './job-queue.ts';
+import { RECORD_PREFIX } from './login-records.ts';
 import { LOGIN_PREFIX } from './traffic.ts';
 
 const MEBIBYTE = 1_048_576;
@@ -24,7 +25,7 @@ export const manual = {
 
 export interface Tombstones {
   /** `others` belong to the locks of jobs, and to the queue's lists and sets, which are deleted whenever they empty. */
-  readonly counts: Readonly<Record<'logouts' | 'jobs' | 'others', number>>;
+  readonly counts: Readonly<Record<'logouts' | 'records' | 'jobs' | 'others', number>>;
   /** As stored, after compression. Expired tombstones that await a compaction count as the rest of the disk does. */
   readonly sizeBytes: number;
   /** What the manual allows for tombstones with these IDs. */
@@ -38,7 +39,7 @@ export interface Tombstones {
 export function otherTombstonesMax({ counts }: Tombstones, jobsPerSecond: number): number {
   if (jobsPerSecond === 0) return 0;
   // Twice the lock's time, because the worker may have been catching up with a backlog.
-  return Math.ceil((counts.logouts + counts.jobs + counts.others) / 8) + 60 * jobsPerSecond;
+  return Math.ceil((counts.logouts + counts.records + counts.jobs + counts.others) / 8) + 60 * jobsPerSecond;
 }
 
 async function idsIn({ tables, pacer }: TableStore): Promise<string[]> {
@@ -70,10 +71,11 @@ export async function tombstonesOf(dataDirectory: string): Promise<Tombstones> {
     await database.close();
   }
   const logouts = ids.filter((id) => id.startsWith(LOGIN_PREFIX)).length;
+  const records = ids.filter((id) => id.startsWith(RECORD_PREFIX)).length;
   const jobs = ids.filter((id) => jobKey.test(id)).length;
   const allowedBytes = ids.reduce((sum, id) => sum + id.length + manual.tombstoneBytes, 0);
   return {
-    counts: { logouts, jobs, others: ids.length - logouts - jobs },
+    counts: { logouts, records, jobs, others: ids.length - logouts - records - jobs },
     sizeBytes: Math.round(sizeBytes),
     allowedBytes,
   };

@@ -7,6 +7,7 @@ import { freePort } from '../../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { settled } from '../failure-detection/settled.ts';
 import { ProxyProcess } from '../proxy-process.ts';
+import { print } from '../stress-tests/output.ts';
 import { streamLogouts } from './event-streams.ts';
 import { withProbe } from './live-memory.ts';
 import type { Watched } from './samples.ts';
@@ -17,6 +18,8 @@ export const BACKUPS_KEPT = 3;
 export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtlMs' | 'churn' | 'jobsPerSecond'> {
   /** How many sessions are stored and expire before the traffic begins. */
   readonly fillers: number;
+  /** The nodes' `--history-size`. The history is full before the traffic begins. */
+  readonly historySize: string;
   readonly backupEveryMs: number;
   readonly cleanupIntervalMs: number;
   readonly electionTimeoutMs: number;
@@ -57,6 +60,7 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
     ...['--token-file', secret, '--cleanup-interval', `${options.cleanupIntervalMs}ms`],
     ...['--backup-dir', backupDirectory, '--backup-every', `${options.backupEveryMs}ms`],
     ...['--backup-keep', `${BACKUPS_KEPT}`, '--election-timeout', `${options.electionTimeoutMs}ms`],
+    ...['--history-size', options.historySize],
   ];
   const through = withProbe(cluster.directory);
   while (cluster.nodes.length < 3) await cluster.add([...flags, '--http', `127.0.0.1:${await freePort()}`], through);
@@ -70,6 +74,7 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
       .map(({ name, stderr }) => `log of ${name}:\n${stderr}`)
       .join('\n');
   try {
+    print(`${await traffic.records.fillHistory()} endings have filled the history`);
     await traffic.fill(options.fillers);
     await traffic.begin();
     const { nodes } = cluster;

@@ -10,6 +10,7 @@ import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Histogram } from '../histogram.ts';
 import { Choice, valueSizeBytes } from '../workload.ts';
 import { JobQueue } from './job-queue.ts';
+import { type Login, LoginRecords, newLogin } from './login-records.ts';
 
 /** Longer than any run, so that a login ends only by its logout, and every logout leaves one tombstone. */
 const LOGIN_TTL_MS = 30 * 86_400_000;
@@ -43,6 +44,7 @@ interface User {
   id: string;
   /** The beginning of the session's value. */
   stamp: string;
+  readonly login: Login;
   isBusy: boolean;
 }
 
@@ -58,12 +60,13 @@ function newValue(): string {
 }
 
 export class Traffic implements AsyncDisposable {
-  /** `deletions` are the logouts and the jobs that the queue has removed, whose tombstones outlast the run. */
-  readonly counts = { requests: 0, failures: 0, logouts: 0, connections: 0, jobs: 0, deletions: 0 };
+  /** `deletions` are the logouts, the deleted login `records` and the removed jobs, whose tombstones outlast the run. */
+  readonly counts = { requests: 0, failures: 0, logouts: 0, records: 0, connections: 0, jobs: 0, deletions: 0 };
   /** What the long-lived subscribers have received. */
   readonly received = { messages: 0, notifications: 0, events: 0 };
   /** The first few failures. */
   readonly problems: string[] = [];
+  readonly records: LoginRecords;
   readonly #options: TrafficOptions;
   readonly #client: Client;
   readonly #pool: readonly Redis[];
@@ -83,6 +86,11 @@ export class Traffic implements AsyncDisposable {
     this.#client = this.#newClient();
     this.#pool = Array.from({ length: 16 }, () => this.#newRedis());
     this.#subscriber = this.#newRedis();
+    const countDeletion = (): void => {
+      this.counts.records += 1;
+      this.counts.deletions += 1;
+    };
+    this.records = new LoginRecords(this.#client, () => this.#redis(), countDeletion);
     const connection = { host: '127.0.0.1', port: options.proxyPort, password: options.token };
     if (options.jobsPerSecond > 0) this.#jobs = new JobQueue(connection, TIMEOUT_MS, (error) => this.fail(error));
     this.#users = Array.from({ length: options.sessions }, (_, index) => ({
@@ -90,6 +98,7 @@ export class Traffic implements AsyncDisposable {
       route: index % 2 === 0 ? 'native' : 'proxy',
       id: newId(),
       stamp: '',
+      login: newLogin(),
       isBusy: false,
     }));
   }
@@ -103,6 +112,7 @@ export class Traffic implements AsyncDisposable {
   /** Logs every user in, and starts the subscribers. */
   async begin(): Promise<void> {
     await inParallel(this.#users.length, 256, (index) => this.#save(this.#users[index] as User));
+    await inParallel(this.#users.length, 256, (index) => this.records.create((this.#users[index] as User).login));
     await this.#jobs?.ready();
     this.#subscriber.on('message', (channel: string) => {
       this.received[channel === CHANNEL ? 'messages' : 'notifications'] += 1;
@@ -191,7 +201,7 @@ export class Traffic implements AsyncDisposable {
     try {
       await jobs.runJob();
       this.counts.jobs += 1;
-      this.counts.deletions = this.counts.logouts + jobs.deletedJobs;
+      this.counts.deletions = this.counts.logouts + this.counts.records + jobs.deletedJobs;
     } catch (error) {
       this.fail(error);
     } finally {
@@ -202,7 +212,11 @@ export class Traffic implements AsyncDisposable {
   /** With a churn of 1, each action appears as often as it occurs among 1,000 requests. */
   #newMix(churn: number): Action[] {
     const shares: [number, Action][] = [
-      [550, (user) => this.#read(user)],
+      [325, (user) => this.#read(user)],
+      [200, ({ login }) => this.records.check(login)],
+      [10, ({ login }) => this.records.logOutEverywhere(login)],
+      [10, ({ login }) => this.records.exceedLimit(login)],
+      [5, ({ login }) => this.records.rename(login)],
       [50, (user) => this.#saveUnchanged(user)],
       [150, (user) => this.#touch(user)],
       [150, (user) => this.#save(user)],
