@@ -49,10 +49,10 @@ describe('the audit log of deletions', () => {
     assert.deepEqual(await linesOf(() => redis.call('SESSION.DELUSER', 'ann')), byUser('db=5 deleted=1'));
     assert.deepEqual(await linesOf(() => redis.del('secret:3')), []);
     assert.deepEqual(await linesOf(() => httpDelete('?user=ann')), byUser('deleted=3'));
-    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web')), byUser('deleted=3'));
+    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web')), byUser('tag="web" deleted=3'));
     assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web', { 'holdfast-tool': 'cron' })), [
       'local delete-matching deleted=3 tool="cron"',
-      ...byUser('deleted=3 tool="cron"'),
+      ...byUser('tag="web" deleted=3 tool="cron"'),
     ]);
     assert.deepEqual(await linesOf(() => run('delete --user ann')), byUser('deleted=3 tool="cli"'));
   });
@@ -65,10 +65,42 @@ describe('the audit log of deletions', () => {
     assert.deepEqual(await linesOf(() => run('delete --prefix secret:')), [
       'local delete-matching requested',
       'local delete-matching deleted=2 tool="cli"',
+      'local delete-matching db=0 prefixLength=7 deleted=2 tool="cli"',
     ]);
     assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'cron' })), byId(1, 'cron'));
     assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'a" b' })), []);
     assert.deepEqual(await linesOf(() => httpDelete('/secret:1')), []);
+  });
+
+  it('ends a deletion by filter with its user, conditions and total', async () => {
+    const lastOf = async (action: () => Promise<unknown>) => (await linesOf(action)).at(-1);
+    const time = '2100-01-01T00:00:00.000Z';
+    const client = server.node.client();
+    assert.match(
+      (await lastOf(() => client.deleteMatching({ user: 'ann' }, { except: (id) => id === 'secret:1' }))) ?? '',
+      / delete-by-user user="ann" except=true deleted=2$/,
+    );
+    assert.equal(
+      await lastOf(() => run('delete --user ann --tag app')),
+      'local delete-by-user user="ann" tag="app" deleted=0 tool="cli"',
+    );
+    assert.equal(
+      await lastOf(() => run(`delete --user ann --db 5 --created-before ${time}`)),
+      `local delete-by-user user="ann" db=5 createdBefore="${time}" deleted=1 tool="cli"`,
+    );
+    assert.equal(
+      await lastOf(() => httpDelete(`?db=all&prefix=secret:3&createdBefore=${time}`, { 'holdfast-tool': 'cron' })),
+      `local delete-matching db=5 prefixLength=8 createdBefore="${time}" deleted=1 tool="cron"`,
+    );
+    assert.match(
+      (await lastOf(() => client.deleteMatching({ user: 'ann', createdBefore: Number.MAX_SAFE_INTEGER }))) ?? '',
+      / createdBefore=9007199254740991 deleted=3$/,
+    );
+  });
+
+  it('refuses a report whose error is no code', async () => {
+    const report = { type: 'deletion-report', filter: { user: 'ann' }, hasExceptions: false, deleted: 0 } as const;
+    await assert.rejects(server.node.client().execute({ ...report, error: 'ok token=root' }), /not an error code/);
   });
 
   it('prints them at every log level, with a user as text', () => {

@@ -2,6 +2,7 @@ import {
   cachedBytesMaxOf,
   checkCommand,
   checkQuery,
+  type DeletionReportQuery,
   encodeCommandBody,
   encodeQuery,
   idsOf,
@@ -30,6 +31,9 @@ import {
 } from './options.ts';
 import { Dispatcher } from './requests/dispatcher.ts';
 import { OpenRequest, type ResponseDecoder } from './requests/open-request.ts';
+
+/** The longest time for which a report to the audit log delays the result of its deletion. */
+const REPORT_TIMEOUT_MS = 1_000;
 
 /**
  * A client for one cluster. It connects to any of the nodes on the first request.
@@ -130,6 +134,12 @@ export class Client extends Operations implements AsyncDisposable {
     if (creations === this.#fencedCreations && !this.#earlier.mayCreate) return;
     await this.execute(emptyDeletion(this.#settings.environment), options);
     this.#fencedCreations = creations;
+  }
+
+  protected async reportDeletion(report: DeletionReportQuery): Promise<void> {
+    if (report.filter.user === undefined && this.#settings.tool === undefined) return;
+    // The deletion's result stands even if the node is unreachable, or is of a release without this query.
+    await this.execute(report, { timeoutMs: REPORT_TIMEOUT_MS }).catch(() => {});
   }
 
   #prepare(request: Request, options: RequestOptions, read: ResponseDecoder, absentAsUndefined: boolean): OpenRequest {

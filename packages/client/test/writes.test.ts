@@ -284,6 +284,26 @@ describe('bulk deletion', () => {
     await assert.rejects(deletion, { code: 'CONFLICT' });
   });
 
+  it('by user and tag succeeds on a node that refuses its report', async () => {
+    const node = await busySession();
+    const { decide } = node;
+    node.decide = (got) => (got.request.type === 'deletion-report' ? unsupported : decide(got));
+    assert.equal(await clientOf([node]).deleteMatching({ user: 'u', tag: 't' }), 1);
+  });
+
+  it('by user and tag reports what it deleted before it failed', async () => {
+    const node = await startNode();
+    const page = { items: [{ id: 'a', data: null, metadata }], cursor: 'next' };
+    node.decide = ({ request }) => {
+      if (request.type === 'delete-unchanged') return { answer: { deleted: 1, changed: 0, left: 0 } };
+      return request.type === 'list' && request.cursor === null ? { answer: page } : unsupported;
+    };
+    const filter = { user: 'u', tag: 't' };
+    await assert.rejects(clientOf([node]).deleteMatching(filter), { code: 'TIMEOUT' });
+    const report = { type: 'deletion-report', filter, hasExceptions: false, deleted: 1, error: 'NOT_SUPPORTED' };
+    assert.deepEqual(node.got.at(-1)?.request, report);
+  });
+
   it('of a user works below version 4 although the first reply is lost', async () => {
     const node = await busySession();
     const { decide } = node;

@@ -37,6 +37,7 @@ export type * from './operations/backup/restore.ts';
 export * from './operations/bodies.ts';
 export * from './operations/changed-ids.ts';
 export type * from './operations/cluster/check.ts';
+export type * from './operations/cluster/deletion-report.ts';
 export type * from './operations/cluster/drain.ts';
 export type * from './operations/cluster/history.ts';
 export { endCauses, parseHistoryCursor } from './operations/cluster/history.ts';

@@ -222,6 +222,13 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
     stale: fc.boolean(),
   }),
   fc.record({
+    type: fc.constant('deletion-report' as const),
+    filter: fc.record({ user: fc.constantFrom('ann', 'zoë'), createdBefore: fc.nat() }, { requiredKeys: [] }),
+    hasExceptions: fc.boolean(),
+    deleted: fc.nat(),
+    error: fc.constantFrom(null, 'TIMEOUT'),
+  }),
+  fc.record({
     type: fc.constant('history' as const),
     filter: fc.record(
       { user: fc.constantFrom('ann', 'zoë'), keyPrefix: id, db: fc.nat(15) },

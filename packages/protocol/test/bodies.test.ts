@@ -154,6 +154,7 @@ describe('bodies', () => {
     slowlog: { page: { entries: [], total: 3, missing: ['n2'] } },
     history: { history: { completeSince: 5, items: [], cursor: null } },
     'backup-report': {},
+    'deletion-report': {},
     'restore-status': { state: 'done', restored: 1, skipped: 2, skippedDeleted: 1, revision: 4 },
     members: { items: [{ nodeId: 1, name: 'n1', peerId: 'p', address: 'a:1', role: 'voter' }] },
     check: {

@@ -2,7 +2,9 @@
 import {
   type Answers,
   checkQuery,
+  type DeletionReportQuery,
   type FailureCode,
+  failureOf,
   invalid,
   isRequestError,
   type ListFilter,
@@ -27,6 +29,8 @@ export interface DeleteMatchingOptions extends DeleteManyOptions {
 interface Steps extends DeleteMatchingOptions {
   /** Stops late writes, whose sessions a listing would miss. */
   readonly beforeListing?: (options: RequestOptions) => Promise<void>;
+  /** Tells the audit log of a filter that no command has named. It never rejects. */
+  readonly report?: (report: DeletionReportQuery) => Promise<void>;
 }
 
 interface Executor {
@@ -103,23 +107,39 @@ export async function deleteMatching(
   deletedBefore = 0,
 ): Promise<number> {
   checkDeletionFilter(filter);
-  const { onProgress, ...rest } = options;
+  const { onProgress, report, ...rest } = options;
   let total = deletedBefore;
+  const end = async (error: FailureCode | null): Promise<void> => {
+    if (isRevocation(filter, rest.except)) return;
+    const hasExceptions = rest.except !== undefined;
+    await report?.({ type: 'deletion-report', filter, hasExceptions, deleted: total, error });
+  };
   await deleteInSteps(client, filter, rest, (deleted) => {
     total += deleted;
     onProgress?.(total);
-  }).catch((error) => failAfter(total)(error));
+  }).catch(async (error) => {
+    const failure = failureOf(error);
+    if (total > 0 || mayBeApplied(failure)) await end(failure.code);
+    failAfter(total)(error);
+  });
+  await end(null);
   return total;
+}
+
+/** Whether `revoke-sessions` can express the deletion. */
+function isRevocation(filter: ListFilter, except: Steps['except']): filter is ListFilter & { user: string } {
+  const { user, prefix: _prefix, ...others } = filter;
+  return user !== undefined && except === undefined && Object.keys(others).length === 0;
 }
 
 async function deleteInSteps(
   client: Executor,
   filter: ListFilter,
-  { except, beforeListing, ...each }: Omit<Steps, 'onProgress'>,
+  { except, beforeListing, ...each }: Omit<Steps, 'onProgress' | 'report'>,
   count: (deleted: number) => void,
 ): Promise<void> {
-  const { user, prefix = '', ...others } = filter;
-  if (user !== undefined && except === undefined && Object.keys(others).length === 0) {
+  if (isRevocation(filter, except)) {
+    const { user, prefix = '' } = filter;
     const { deleted, left } = await revoke(client, user, prefix, each);
     if (deleted > 0) count(deleted);
     // If nothing matched, the prefix may be outside the scope of the client's access token. Only `list` reports that

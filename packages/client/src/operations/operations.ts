@@ -4,6 +4,7 @@ import {
   type ClusterStatus,
   checkCommand,
   checkEncoded,
+  type DeletionReportQuery,
   decodeResponse,
   decodeStored,
   encodeValue,
@@ -75,6 +76,9 @@ export abstract class Operations {
 
   /** Makes the cluster refuse this caller's writes of unknown outcome that may create a session, if it tracks them. */
   protected async fenceCreations(_options: RequestOptions): Promise<void> {}
+
+  /** Passes the outcome of a deletion by filter to the audit log. It never rejects. */
+  protected abstract reportDeletion(report: DeletionReportQuery): Promise<void>;
 
   /** Creates or replaces a session. */
   store(id: string, data: unknown, options: StoreOptions = {}): Promise<SessionMetadata> {
@@ -222,7 +226,11 @@ export abstract class Operations {
    * `timeoutMs` applies to each batch.
    */
   deleteMatching(filter: ListFilter, options: DeleteMatchingOptions = {}): Promise<number> {
-    return deleteMatching(this, filter, { ...options, beforeListing: (each) => this.fenceCreations(each) });
+    return deleteMatching(this, filter, {
+      ...options,
+      beforeListing: (each) => this.fenceCreations(each),
+      report: (report) => this.reportDeletion(report),
+    });
   }
 
   /** Atomically runs `thenDo` if all guards hold, otherwise `elseDo`. A branch can have up to 128 operations. */

@@ -1,7 +1,7 @@
 import type { Clock, Logger, Timer } from '@holdfast/base';
-import type { Answers, FailureCode, Operation, Request } from '@holdfast/protocol';
+import type { Answers, DeletionReportQuery, FailureCode, Operation, Request } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
-import type { AuditedDeletion } from './audited-deletions.ts';
+import { type AuditedDeletion, conditionsOf } from './audited-deletions.ts';
 
 const WINDOW_MS = 10_000;
 /** Limits on the refusals logged per window. The limit per token keeps one noisy client from hiding the others. */
@@ -69,10 +69,17 @@ export class AuditLog {
   deletion(principal: Principal, { action, user, db }: AuditedDeletion, result: Answers['delete'] | FailureCode): void {
     const isDone = typeof result !== 'string';
     const counts = isDone ? { deleted: result.deleted, more: result.left > 0 || undefined } : {};
-    const details = Object.entries({ user, db, ...counts, tool: principal.tool })
-      .filter(([, value]) => value !== undefined)
-      .map(([field, value]) => `${field}=${JSON.stringify(value)}`);
-    this.action(principal, action, isDone ? 'ok' : result, details.join(' '));
+    this.action(principal, action, isDone ? 'ok' : result, detailsOf({ user, db, ...counts, tool: principal.tool }));
+  }
+
+  /** Logs the end of a deletion by filter, if it names a user, or if a tool may have deleted something. */
+  report(principal: Principal, report: DeletionReportQuery, wallOffsetMs: number): void {
+    const { filter, hasExceptions, deleted, error } = report;
+    const { tool } = principal;
+    const isByUser = filter.user !== undefined;
+    if (!isByUser && (tool === undefined || (deleted === 0 && error === null))) return;
+    const details = { ...conditionsOf(filter, wallOffsetMs), except: hasExceptions || undefined, deleted, tool };
+    this.action(principal, isByUser ? 'delete-by-user' : 'delete-matching', error ?? 'ok', detailsOf(details));
   }
 
   /** Logs the start of a deletion by filter. It can take thousands of requests, so each token gets one record per window. */
@@ -107,4 +114,11 @@ export class AuditLog {
     this.#total = 0;
     this.#suppressed = 0;
   }
+}
+
+function detailsOf(fields: object): string {
+  return Object.entries(fields)
+    .filter(([, value]) => value !== undefined)
+    .map(([field, value]) => `${field}=${JSON.stringify(value)}`)
+    .join(' ');
 }

@@ -2,7 +2,7 @@
  * The deletions that the audit log records: those by user, and all those of an operator's tool. An application's deletion
  * by ID is an ordinary logout. No record holds an ID or a prefix, because a prefix can be a whole ID.
  */
-import { type Answers, databaseOf, type Request } from '@holdfast/protocol';
+import { type Answers, databaseOf, type ListFilter, prefixOf, type Request } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
 
 export interface AuditedDeletion {
@@ -37,9 +37,21 @@ export function auditedDeletionOf({ tool }: Principal, request: Request): Audite
   }
 }
 
-export function deletionByUser(user: string, prefix = ''): AuditedDeletion {
+function deletionByUser(user: string, prefix = ''): AuditedDeletion {
   const db = databaseOf(prefix);
   return { action: 'delete-by-user', user, ...(prefix !== '' && db >= 0 && { db }) };
+}
+
+/** The conditions of a filter as they are logged: times by the wall clock, and of a prefix only its database and length. */
+export function conditionsOf({ user, prefix = '', tag, ...numbers }: ListFilter, wallOffsetMs: number): object {
+  const db = prefix !== '' && databaseOf(prefix) >= 0 ? databaseOf(prefix) : undefined;
+  const prefixLength = prefix.length - prefixOf(db ?? 0).length || undefined;
+  const shown = Object.entries(numbers).map(([name, value]) => {
+    // `toJSON` returns null for a time beyond the range of dates.
+    const time = /(Before|After)$/.test(name) ? new Date(value + wallOffsetMs).toJSON() : null;
+    return [name, time ?? value];
+  });
+  return { user, db, prefixLength, tag, ...Object.fromEntries(shown) };
 }
 
 /** Reads the response to an audited deletion. Only that of `take` has no count. */

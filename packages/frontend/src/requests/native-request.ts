@@ -98,9 +98,10 @@ export class NativeRequest {
   }
 
   #query(query: Query): void {
-    const { local, failover } = this.#ports.member;
+    const { local, failover, state } = this.#ports.member;
     const { number } = this.#wire;
     const submission = this.#submission;
+    if (query.type === 'deletion-report') this.#ports.audit.report(submission.principal, query, state.wallOffsetMs());
     if (query.type === 'redis-get') {
       failover.submitView(viewOfGets(query), this.#timeoutMs, submission.ofGets(query, number));
     } else if (isProxyRequest(query)) {
@@ -119,7 +120,7 @@ export class NativeRequest {
     const { principal, clientId, createdMs } = this.#client;
     const { sequence, lowestUnanswered } = this.#wire;
     const { startedAtMs } = this.#submission;
-    // A native client lists a filter's matches itself, so only this write reveals a deletion by filter.
+    // A native client lists a filter's matches itself, so this write is the first sign of a deletion by filter.
     if (command.type === 'delete-unchanged') audit.deletionByFilter(principal);
     if (sequence < 1 || lowestUnanswered < 1) {
       throw invalid(

@@ -4,14 +4,13 @@ import {
   type AccessLevel,
   type Answers,
   type ClientCommand,
+  type DeletionReportQuery,
   encodeResponse,
-  failureOf,
   idsOf,
   invalid,
   isQuick,
   isWrite,
   type ListFilter,
-  mayBeApplied,
   type Operation,
   type ReplyTarget,
   type Request,
@@ -22,7 +21,6 @@ import {
 } from '@holdfast/protocol';
 import { hasAccess, mayUseKey, missingAccess, outsideScope } from '../authorization/rights.ts';
 import type { Principal } from '../principal.ts';
-import { deletionByUser } from './audited-deletions.ts';
 import { chargedBytes } from './fair-queue.ts';
 import type { Sender } from './late-writes.ts';
 import { type ListenerRequest, OutgoingRequest } from './outgoing-request.ts';
@@ -73,24 +71,15 @@ export class Requester extends Operations {
   }
 
   override async deleteMatching(filter: ListFilter, options?: DeleteMatchingOptions): Promise<number> {
+    // `?.` leaves a missing filter for the base class to refuse.
+    const isMassDeletion = filter?.user === undefined && hasAccess(this.principal, 'write');
+    if (isMassDeletion) this.service.audit.deletionByFilter(this.principal);
+    return super.deleteMatching(filter, options);
+  }
+
+  protected async reportDeletion(report: DeletionReportQuery): Promise<void> {
     const { service, principal } = this;
-    // A missing filter is left for the base class to refuse.
-    const { user, prefix, ...others } = filter ?? {};
-    if (user === undefined && hasAccess(principal, 'write')) service.audit.deletionByFilter(principal);
-    // With further conditions, a deletion by user sends only deletions by ID, which do not name the user.
-    const isListed = options?.except !== undefined || Object.keys(others).length > 0;
-    if (user === undefined || !isListed) return super.deleteMatching(filter, options);
-    const deletion = deletionByUser(user, prefix);
-    try {
-      const deleted = await super.deleteMatching(filter, options);
-      service.audit.deletion(principal, deletion, { deleted, left: 0 });
-      return deleted;
-    } catch (error) {
-      const failure = failureOf(error);
-      if (mayBeApplied(failure) || failure.code === 'CONFLICT')
-        service.audit.deletion(principal, deletion, failure.code);
-      throw error;
-    }
+    if (hasAccess(principal, 'write')) service.audit.report(principal, report, service.state.wallOffsetMs());
   }
 
   /**

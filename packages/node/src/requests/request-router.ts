@@ -108,6 +108,8 @@ export class RequestRouter implements RequestSink {
       await this.#ports.reportBackup(query);
       return {};
     }
+    // The frontend, which knows the caller, has logged it.
+    if (query.type === 'deletion-report') return {};
     if (query.type === 'members') return view.members();
     if (query.type === 'drain') return administration.drain(query);
     const failure = replica.notReady;

@@ -12,6 +12,7 @@ import {
 } from './backup/restore.ts';
 import { check } from './cluster/check.ts';
 import { cleanup } from './cluster/cleanup.ts';
+import { deletionReport } from './cluster/deletion-report.ts';
 import { drain } from './cluster/drain.ts';
 import { history } from './cluster/history.ts';
 import { keys } from './cluster/keys.ts';
@@ -122,6 +123,7 @@ export const clusterQueries = [
   slowlog,
   backupReport,
   history,
+  deletionReport,
 ] as const;
 
 export const queries = [...stateQueries, ...clusterQueries, ...proxyQueries] as const;
