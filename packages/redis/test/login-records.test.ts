@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
+import { prefixOf } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 
@@ -151,6 +152,12 @@ describe('the commands on login records', () => {
     for (const options of [[], limitOf(2)])
       await assert.rejects(createIn(inCache, 'a', ...options), /database 1 is a cache.*another database/);
     assert.equal(await inCache.dbsize(), 0);
+  });
+
+  it('leave a cache open to a native transaction of the same form', async () => {
+    const store = { type: 'store', id: `${prefixOf(1)}native`, data: 'x', user, ifAbsent: true } as const;
+    await server.node.client().txn({ thenDo: [store] });
+    assert.equal(await inCache.del('native'), 1);
   });
 
   it('refuse bad arguments, and change nothing', async () => {

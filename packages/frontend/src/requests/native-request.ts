@@ -35,6 +35,7 @@ interface NativeRequestPorts extends SubmissionPorts {
   readonly pauses: PauseWatch;
   readonly fairQueue: FairQueue;
   readonly mayHaveUntracked: (user: string) => boolean;
+  checkLoginRecord(id: string): void;
   rewrittenBytes(command: ListenerWrite): number;
 }
 
@@ -122,6 +123,9 @@ export class NativeRequest {
     const { startedAtMs } = this.#submission;
     // A native client lists a filter's matches itself, so this write is the first sign of a deletion by filter.
     if (command.type === 'delete-unchanged') audit.deletionByFilter(principal);
+    // Of a proxy's commands, only SESSION.CREATE sends a transaction that stores a session with a user.
+    const last = this.#submission.isProxied && command.type === 'txn' ? command.thenDo.at(-1) : undefined;
+    if (last?.type === 'store' && last.user !== null) this.#ports.checkLoginRecord(last.id);
     if (sequence < 1 || lowestUnanswered < 1) {
       throw invalid(
         'the write has no sequence number',

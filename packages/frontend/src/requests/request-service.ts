@@ -2,6 +2,7 @@ import type { Clock, Logger } from '@holdfast/base';
 import type { RequestMeter } from '@holdfast/monitoring';
 import {
   changedIdsOf,
+  databaseOf,
   definitionOf,
   definitionOfWrite,
   describe,
@@ -9,6 +10,7 @@ import {
   type Failure,
   failureOf,
   idsOf,
+  invalid,
   type LocalState,
   operationCodes,
   type Query,
@@ -45,6 +47,8 @@ export interface RequestServicePorts extends RecorderPorts {
   /** Default: no memory budget and no descriptor limit. */
   readonly resources?: Resources;
   readonly electionTimeoutMs?: number;
+  /** The databases that are caches. A proxy does not know them. */
+  readonly cacheDatabases?: () => readonly number[];
   readonly route: (service: RequestService) => RequestRoute;
 }
 
@@ -71,6 +75,7 @@ export class RequestService {
   proxies: ProxyHandler | undefined;
   readonly route: RequestRoute;
   readonly #soon: RecorderPorts['soon'];
+  readonly #cacheDatabases: RequestServicePorts['cacheDatabases'];
   readonly #closing = new AbortController();
   readonly #electionTimeoutMs: number;
   #warnedOfLateAtMs = Number.NEGATIVE_INFINITY;
@@ -85,6 +90,7 @@ export class RequestService {
     this.fairQueue = new FairQueue(clock);
     this.pauses = new PauseWatch(clock);
     this.#soon = ports.soon;
+    this.#cacheDatabases = ports.cacheDatabases;
     this.log = log;
     this.#electionTimeoutMs = ports.electionTimeoutMs ?? timeouts.electionMs;
     this.audit = new AuditLog(clock, log);
@@ -109,6 +115,16 @@ export class RequestService {
 
   get isForwarding(): boolean {
     return this.#member.failover.isForwarding;
+  }
+
+  /** @throws {RequestError} VALIDATION if a cache would evict a login record with this ID */
+  checkLoginRecord(id: string): void {
+    const db = databaseOf(id);
+    if (!this.#cacheDatabases?.().includes(db)) return;
+    throw invalid(
+      `database ${db} is a cache, which would evict the login record`,
+      'keep the sessions in another database, or remove this one from --redis-cache on every node',
+    );
   }
 
   totalWaitMs(defaultMs: number): number {

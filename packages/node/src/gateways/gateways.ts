@@ -9,7 +9,7 @@ import {
   rootPrincipal,
 } from '@holdfast/frontend';
 import { HttpListener } from '@holdfast/http';
-import type { Meters } from '@holdfast/monitoring';
+import { cacheDatabases, type Meters } from '@holdfast/monitoring';
 import { invalid } from '@holdfast/protocol';
 import {
   CacheKeeper,
@@ -70,6 +70,7 @@ export class Gateways {
     resources.memory.start();
     this.requests = new RequestService({
       route: retryingRoute,
+      cacheDatabases: () => cacheDatabases(meters.info.current),
       electionTimeoutMs: electionTimeoutMs(config.tickMs),
       resources,
       clock,

@@ -22,7 +22,7 @@ import type { Administration } from '../membership/administration.ts';
 import type { ConsistencyCheck } from '../membership/consistency-check.ts';
 import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
-import { cacheFailure } from './cache-refusals.ts';
+import { cachePolicyFailure } from './cache-policies.ts';
 import type { EndedSessions } from './ended-sessions.ts';
 
 /** The timeout to report when a Raft proposal made for an administrative query has an unknown outcome. */
@@ -63,7 +63,7 @@ export class RequestRouter implements RequestSink {
     const failure =
       notReady() ??
       (this.#hasLegacyLimits() ? legacyWriteFailure(operationCode, body) : undefined) ??
-      cacheFailure(operationCode, body, this.#ports.cacheDatabases);
+      cachePolicyFailure(operationCode, body, this.#ports.cacheDatabases);
     if (failure !== undefined) reply.fail(replyNumber, failure);
     else replica.requests.submitWrite(identity, operationCode, body, timeoutMs, reply, replyNumber);
   }

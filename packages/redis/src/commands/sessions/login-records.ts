@@ -66,6 +66,7 @@ function storeIn(database: Database, args: readonly Buffer[]): Store {
   });
   try {
     checkCommand(store);
+    database.requester.service.checkLoginRecord(id);
   } catch (error) {
     failWithHint(error);
   }
