@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { addCommandLine } from './command-line.ts';
 import { addExports } from './exports.ts';
+import { addIntegrations } from './integrations.ts';
 import { Offer } from './offer.ts';
 import { addProtocol } from './protocol.ts';
 import { addRunning } from './running.ts';
@@ -20,6 +21,7 @@ export async function offerOf(clone: string): Promise<Offer> {
   await addCommandLine(offer, clone);
   await addProtocol(offer, clone);
   addExports(offer, clone);
+  addIntegrations(offer, clone);
   await addRunning(offer, clone);
   return offer;
 }
