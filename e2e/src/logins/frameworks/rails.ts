@@ -15,7 +15,8 @@ export const railsLibrary = inClone(`${SOURCE}/lib`);
 /** A path needs no installation, which saves each removal a run of Bundler. */
 function variablesOf({ origin, shared, source }: Workspace): string[] {
   if (origin === 'path') return ['env', `RUBYLIB=${source}/lib`];
-  return ['env', `GEM_HOME=${shared}/gems`, `BUNDLE_GEMFILE=${shared}/Gemfile`];
+  // A suite has two Bundlers. To switch to the lockfile's, the other would restart the program on the machine's Ruby.
+  return ['env', `GEM_HOME=${shared}/gems`, `BUNDLE_GEMFILE=${shared}/Gemfile`, 'BUNDLE_VERSION=system'];
 }
 
 async function installGem(suite: RubySuite, workspace: Workspace): Promise<void> {
