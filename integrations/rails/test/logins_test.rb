@@ -123,6 +123,65 @@ class LoginsTest < ActionDispatch::IntegrationTest
   end
 end
 
+class PasswordTest < ActionDispatch::IntegrationTest
+  include Accounts
+  self.app = Shop
+  setup { post '/remember_first' }
+
+  def records = Holdfast::Logins.end_all_devices(User.first)
+
+  def change_and_roll_back
+    User.transaction(requires_new: true) do
+      User.first.update!(password: 'another')
+      raise ActiveRecord::Rollback
+    end
+  end
+
+  test 'a change that is rolled back ends no login' do
+    change_and_roll_back
+    User.transaction { change_and_roll_back }
+    assert_equal 1, records
+  end
+
+  test 'a change among other saves of the account ends its logins' do
+    User.transaction do
+      User.first.update!(email: 'before@example.com')
+      User.first.tap { |user| user.update!(password: 'another') }.update!(email: 'after@example.com')
+    end
+    assert_equal 0, records
+  end
+
+  test 'a change is rolled back if the logins cannot be ended' do
+    store = Holdfast::Logins.settings.instance_variable_get(:@store)
+    store.stub(:delete_user, ->(*) { raise Holdfast::Logins::ServerError }) do
+      assert_raises(Holdfast::Logins::ServerError) { User.first.update!(password: 'another') }
+    end
+    assert User.first.valid_password?('secret')
+  end
+end
+
+class SessionKeysTest < ActionDispatch::IntegrationTest
+  include Accounts
+  self.app = Shop
+
+  # The log of a process that serves only these requests.
+  def log_of(*paths)
+    log = StringIO.new
+    Holdfast::Logins.stub(:settings, Holdfast::Logins::Settings.new(Shop.config.holdfast_logins)) do
+      Rails.stub(:logger, Logger.new(log, level: :warn)) { paths.each { |path| post path } }
+    end
+    log.string
+  end
+
+  test 'a login under another key is reported once' do
+    assert_match(/\A.*session\[:clerk_id\].*"employee_id".*session_keys.*\n\z/, log_of('/employee', '/employee'))
+  end
+
+  test "Devise's keys are not reported, nor any key after the first login" do
+    assert_empty log_of('/plain', '/remember_first', '/clerk', '/reset', '/employee')
+  end
+end
+
 class ControllerTest < ActionController::TestCase
   include Accounts
   include Devise::Test::ControllerHelpers

@@ -13,6 +13,7 @@ require_relative 'logins/records'
 require_relative 'logins/scope'
 require_relative 'logins/server'
 require_relative 'logins/settings'
+require_relative 'logins/unseen_logins'
 
 # What a Rails application needs from Holdfast, a session store that speaks the Redis protocol.
 module Holdfast

@@ -80,8 +80,28 @@ module Holdfast
         end
       end
 
-      # Ends the user's other logins within the transaction, so that a failure leaves the password as it was.
+      # Takes part in a transaction of Active Record. A model's `before_commit` would not do: it runs for only one
+      # instance of each row, and a later save hides what has changed.
+      class BeforeCommit
+        def initialize(&action)
+          @action = action
+        end
+
+        def before_committed! = @action.call
+        def trigger_transactional_callbacks? = false
+        def committed!(**) = nil
+        def rolledback!(**) = nil
+      end
+
+      # Ends the user's other logins just before the commit, so that a failure leaves the password as it was.
       module PasswordChange
+        def self.saved(user)
+          return end_logins(user) unless user.class.respond_to?(:connection_pool)
+
+          ending = BeforeCommit.new { end_logins(user) }
+          user.class.connection_pool.with_connection { |connection| connection.add_transaction_record(ending) }
+        end
+
         def self.end_logins(user)
           Logins.settings.scopes.grep(DeviseScope).select { |scope| user.is_a?(scope.model) }.each do |scope|
             guard = Middleware.env && Guard.of(Middleware.env, scope.name)
@@ -93,7 +113,7 @@ module Holdfast
           super
           return unless respond_to?(:after_update)
 
-          after_update { PasswordChange.end_logins(self) if try(:saved_change_to_encrypted_password?) }
+          after_update { PasswordChange.saved(self) if try(:saved_change_to_encrypted_password?) }
         end
       end
     end

@@ -31,7 +31,10 @@ module Holdfast
           raise ConfigurationError, 'Holdfast sees no login: the routes have no devise_for, and ' \
                                     'config.holdfast_logins.session_keys is not set.'
         end
-        @app.call(env).tap { env[Guard::ENV_KEY]&.values&.each(&:settle) }
+        @app.call(env).tap do
+          env[Guard::ENV_KEY]&.values&.each(&:settle)
+          Logins.settings.unseen_logins.report(env['rack.session'])
+        end
       ensure
         Thread.current[:holdfast_logins_env] = outer
       end

@@ -7,11 +7,14 @@ module Holdfast
       MEMORY_URL = 'memory://'
       NAMES = %i[url client prefix limit lifetime session_keys].freeze
 
+      attr_reader :unseen_logins
+
       def initialize(config)
         @config = config
         @session_keys = Hash.try_convert(config.session_keys || {})&.symbolize_keys
         validate
         @store = config.url == MEMORY_URL ? stand_in : server
+        @unseen_logins = UnseenLogins.new(@session_keys.values)
       end
 
       def scopes
