@@ -5,8 +5,10 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.data.redis.autoconfigure.ClientResourcesBuilderCustomizer;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
@@ -14,6 +16,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.security.authentication.event.InteractiveAuthenticationSuccessEvent;
@@ -65,6 +68,17 @@ public class HoldfastLoginsAutoConfiguration {
       LogFactory.getLog(HoldfastLogins.class).warn("Holdfast logins: the URL is memory://, so no login is protected.");
     }
     return new StandIn();
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(name = "io.lettuce.core.RedisClient")
+  static class Reconnection {
+    /** It runs first, so that the application's own customizer prevails. */
+    @Bean
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    ClientResourcesBuilderCustomizer holdfastReconnectDelay() {
+      return resources -> resources.reconnectDelay(RedisServer.Lettuce.RECONNECT_DELAY);
+    }
   }
 
   @Configuration(proxyBeanMethods = false)

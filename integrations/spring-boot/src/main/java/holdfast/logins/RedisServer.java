@@ -8,7 +8,10 @@ import io.lettuce.core.output.ByteArrayOutput;
 import io.lettuce.core.output.CommandOutput;
 import io.lettuce.core.output.IntegerOutput;
 import io.lettuce.core.output.NestedMultiOutput;
+import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.resource.Delay;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -80,13 +83,22 @@ final class RedisServer implements Server {
   }
 
   /** A class of its own, so that an application on Jedis can exclude Lettuce. */
-  private static final class Lettuce {
+  static final class Lettuce {
+    /** By default the delay doubles up to 30 s, so requests would fail for that long after the proxy is back. */
+    static final Delay RECONNECT_DELAY =
+        Delay.exponential(Duration.ZERO, Duration.ofSeconds(1), 2, TimeUnit.MILLISECONDS);
+
     static Server connect(String url) {
       var uri = parse(url);
-      var client = LettuceClientConfiguration.builder().apply(uri).commandTimeout(TIMEOUT).build();
+      var resources = ClientResources.builder().reconnectDelay(RECONNECT_DELAY).build();
+      var client =
+          LettuceClientConfiguration.builder().apply(uri).clientResources(resources).commandTimeout(TIMEOUT).build();
       var factory = new LettuceConnectionFactory(LettuceConnectionFactory.createRedisConfiguration(uri), client);
       factory.afterPropertiesSet();
-      return new RedisServer(factory, factory::destroy);
+      return new RedisServer(factory, () -> {
+        factory.destroy();
+        resources.shutdown().awaitUninterruptibly();
+      });
     }
 
     static @Nullable Object execute(RedisConnection connection, String command, byte[][] arguments) {
