@@ -1,7 +1,7 @@
 /** Installs the programs that a test asks for in a cache directory, and checks for their Debian packages. */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -97,6 +97,11 @@ export function packagesOf(needs: readonly string[]): string[] {
 export async function install(needs: readonly Need[]): Promise<void> {
   requirePackages(packagesOf(needs));
   cpSync(programs, cache, { recursive: true });
+  // Maven would also compile the sources that an earlier commit has left in the cache.
+  for (const file of readdirSync(join(cache, 'java/src'), { recursive: true, encoding: 'utf8' })) {
+    if (!existsSync(join(programs, 'java/src', file)))
+      rmSync(join(cache, 'java/src', file), { recursive: true, force: true });
+  }
   const wanted = new Set<string>(needs);
   if (spawnSync('go', ['version']).status === 0) wanted.delete('go');
   const channel = ['--override-channels', '--channel', 'conda-forge'];

@@ -17,7 +17,7 @@ import { lockOutlastsLeader, springGetsEvents } from './on-follower.ts';
 import { ProxyDeployment } from './proxy-deployment.ts';
 import { type Route, routes } from './recipes.ts';
 import { SessionEvents } from './session-events.ts';
-import { lifetimeS, routesOf, type Stack, stacks } from './stacks.ts';
+import { installStacks, lifetimeS, routesOf, type Stack, stacks } from './stacks.ts';
 import { ValkeyClusterDeployment } from './valkey-cluster-deployment.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
 import { excessiveFaults, type Fault, isDocumented, isLimitation, mayFailRequests } from './verdict.ts';
@@ -270,6 +270,7 @@ async function judge(hosts: Hosts): Promise<boolean> {
   return holds;
 }
 
+await installStacks();
 await onHosts(recipeNeeds, async (hosts) => {
   using _ = await startIdentityProvider();
   const results: boolean[] = [];

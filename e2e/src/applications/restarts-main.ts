@@ -17,7 +17,7 @@ import { HeldProxyDeployment } from './held-proxy.ts';
 import { type Hosts, onHosts } from './hosts.ts';
 import { startIdentityProvider } from './identity-provider.ts';
 import { PATH, recipeNeeds } from './install.ts';
-import { stacks } from './stacks.ts';
+import { installStacks, stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
 import { excessiveFaults, isDocumentedInRestart } from './verdict.ts';
 
@@ -190,6 +190,7 @@ async function onValkey(hosts: Hosts): Promise<boolean> {
   return cells.every(({ stack, findings }) => findings.faults.some((fault) => stack.onClose?.includes(fault)));
 }
 
+await installStacks();
 await onHosts(recipeNeeds, async (hosts) => {
   using _ = await startIdentityProvider();
   const holds = await onHoldfast(hosts);

@@ -1,17 +1,21 @@
 /** Applications that know nothing of Holdfast, and how each is started from its recipe. */
+import assert from 'node:assert/strict';
 import { appendFile, copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { expressProgram } from '../logins/frameworks/express.ts';
 import { phpApplication, prepareWithoutLogins } from '../logins/frameworks/php.ts';
 import { pythonShop } from '../logins/frameworks/python.ts';
 import { railsLibrary, railsProgram } from '../logins/frameworks/rails.ts';
+import { compileSpringShop, installSpring, springShop } from '../logins/frameworks/spring.ts';
 import { Program } from '../program.ts';
+import { requirePackages } from '../stress-tests/debian-packages.ts';
 import type { EventName } from './events.ts';
-import { cache, java, PATH, programs } from './install.ts';
+import { cache, java, PATH, packagesOf, programs, recipeNeeds } from './install.ts';
 import { installMediaWiki, mediaWikiRoot, mediaWikiSite } from './mediawiki.ts';
 import { oauth2ProxyCommand, oauth2ProxySite } from './oauth2-proxy.ts';
+import { stablePhp } from './php-suites.ts';
 import { type Replacements, type Route, recipe } from './recipes.ts';
-import type { Site } from './site.ts';
+import { plainSite, type Site } from './site.ts';
 
 export const lifetimeS = 120;
 
@@ -34,6 +38,8 @@ export interface Stack {
   readonly isStandaloneOnly?: boolean;
   /** It has a database of its own, which a second instance would not share. */
   readonly isSingleInstance?: boolean;
+  /** Downloads what `install.ts` does not, because `prepare` has no network. Resolves to a reason if it cannot. */
+  readonly install?: () => Promise<string | undefined>;
   readonly prepare?: (directory: string, route: Route) => Promise<void>;
   /** Runs beside `file`, with `PORT`, `LIFETIME_S` and `HELD_URL` in its environment. */
   readonly command: (port: number) => readonly string[];
@@ -62,16 +68,24 @@ export function routesOf({ blocks, isStandaloneOnly, routes = ['haproxy', 'senti
   return [...proxied, ...routes.filter((route) => route !== 'defaults' || !isPlain)];
 }
 
+/** Call it before `onHosts`, whose namespace has no network. It is quick the second time. */
+export async function installStacks(): Promise<void> {
+  requirePackages(packagesOf(recipeNeeds));
+  for (const stack of Object.values<Stack>(stacks)) assert.equal(await stack.install?.(), undefined);
+}
+
 const spring = (...blocks: string[]): Stack => ({
   blocks: ['spring', ...blocks],
   file: 'application.properties',
+  install: installSpring,
+  prepare: (directory) => compileSpringShop(directory),
   command: (port) => [
-    ...java,
-    'example.SpringSessions',
+    ...springShop('classes'),
     `--server.port=${port}`,
-    '--spring.data.redis.repositories.enabled=false',
+    '--spring.profiles.active=failovers',
     `--spring.session.timeout=${lifetimeS}s`,
   ],
+  site: (origin) => ({ ...plainSite(origin), read: plainSite(`${origin}/values`).read }),
   hasCounter: true,
 });
 
@@ -191,6 +205,7 @@ export const stacks = {
     blocks: ['symfony'],
     file: 'holdfast.yaml',
     routes: ['defaults'],
+    install: stablePhp.install,
     prepare: (directory) => prepareWithoutLogins('symfony', directory),
     command: (port) => phpApplication('symfony', port),
   },
@@ -198,6 +213,7 @@ export const stacks = {
     blocks: ['laravel'],
     file: '.env',
     routes: ['defaults'],
+    install: stablePhp.install,
     async prepare(directory, route) {
       await writeFile(join(directory, 'redis.txt'), recipe(['laravel-database'], route));
       await prepareWithoutLogins('laravel', directory);

@@ -1,6 +1,5 @@
 /** Applications with real logins, and the parts of the manual that each follows. */
 
-import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { appendFile, copyFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,7 +10,7 @@ import { phpServer, rackup, railsServer } from '../applications/stacks.ts';
 import { expressProgram } from '../logins/frameworks/express.ts';
 import { phpApplication, prepareWithoutLogins } from '../logins/frameworks/php.ts';
 import { pythonShop } from '../logins/frameworks/python.ts';
-import { installSpring, javac, springProgram, springShop } from '../logins/frameworks/spring.ts';
+import { compileSpringShop, springShop } from '../logins/frameworks/spring.ts';
 import { Program } from '../program.ts';
 import type { Framework } from './framework.ts';
 import { checkLocksAndCache, checkSpringIndex } from './ordinary.ts';
@@ -66,8 +65,7 @@ const spring = (...blocks: string[]): Framework => ({
     const users = existsSync(join(directory, 'SessionUsers.java'))
       ? ['SessionUsers.java', program('Devices.java')]
       : [];
-    assert.equal(await installSpring(), undefined);
-    await run([...javac('classes'), springProgram, ...users], directory);
+    await compileSpringShop(directory, users);
   },
   command: (port) => [...springShop('classes'), `--server.port=${port}`],
   shop: (origin) => ({

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -16,7 +17,7 @@ const SOURCE = 'integrations/spring-boot';
 const NAMESPACE = 'shop:session';
 const NO_SPRING_SESSION = 'org.springframework.boot.session.data.redis.autoconfigure.SessionDataRedisAutoConfiguration';
 const project = inClone('e2e/src/logins/programs/spring');
-export const springProgram = join(project, 'src/main/java/shop/Shop.java');
+const springProgram = join(project, 'src/main/java/shop/Shop.java');
 
 const pomHash = createHash('sha256').update(readFileSync(join(project, 'pom.xml')));
 const libraries = join(cache, `spring-${pomHash.digest('hex').slice(0, 12)}`);
@@ -27,7 +28,7 @@ const mvn = ['env', `MAVEN_OPTS=${jvmFlags.join(' ')}`, 'mvn', '--batch-mode', `
 
 /** The libraries come first, because the JVM's archive of their classes needs the class path to begin as it did. */
 const classPath = (folders: readonly string[]): string[] => ['-cp', [`${libraries}/*`, ...folders].join(':')];
-export const javac = (output: string): string[] => [
+const javac = (output: string): string[] => [
   ...['javac', ...jvmFlags.map((flag) => `-J${flag}`), '-parameters', '-proc:none', '-d', output],
   ...classPath([]),
 ];
@@ -60,6 +61,13 @@ export async function installSpring(): Promise<string | undefined> {
     await new Program(command, { cwd: directory.path }).succeeded();
   await rename(`${archive}.new`, archive);
   return undefined;
+}
+
+/** Compiles the application into `classes`, without the starter, for the tests of failovers and policies. */
+export async function compileSpringShop(directory: string, moreSources: readonly string[] = []): Promise<void> {
+  assert.equal(await installSpring(), undefined);
+  const sources = [springProgram, join(dirname(springProgram), 'FailoverRoutes.java'), ...moreSources];
+  await new Program([...javac('classes'), ...sources], { cwd: directory }).succeeded();
 }
 
 /** Runs Checkstyle, the compiler's warnings and the starter's own tests, on a copy. */
