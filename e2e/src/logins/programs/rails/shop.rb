@@ -37,6 +37,8 @@ class Shop < Rails::Application
   instance_eval(SESSION_STORE)
   if HAS_LOGINS
     instance_eval(File.read('logins.rb'))
+    # As in the manual's settings for tests, this URL also replaces a `client`.
+    config.holdfast_logins.url = 'memory://' if ENV['LOGINS_URL'] == 'memory://'
     config.holdfast_logins.limit = ENV['LIMIT'].presence&.to_i
     config.holdfast_logins.lifetime = ENV['MAX_AGE_S'].presence&.to_i&.seconds
   end
