@@ -26,6 +26,9 @@ import org.springframework.security.config.annotation.web.configurers.LogoutConf
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.session.config.SessionRepositoryCustomizer;
+import org.springframework.session.data.redis.RedisIndexedSessionRepository;
+import org.springframework.session.data.redis.RedisSessionMapper;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Applies the starter to all security filter chains of an application. */
@@ -78,6 +81,22 @@ public class HoldfastLoginsAutoConfiguration {
     @Order(Ordered.HIGHEST_PRECEDENCE)
     ClientResourcesBuilderCustomizer holdfastReconnectDelay() {
       return resources -> resources.reconnectDelay(RedisServer.Lettuce.RECONNECT_DELAY);
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnClass(RedisIndexedSessionRepository.class)
+  static class IndexedSessions {
+    /**
+     * If two logins change one session's ID, this repository ignores the second one's failure, and saves only its
+     * changes under its new ID. That part of a session would fail all of the browser's requests until it expires.
+     */
+    @Bean
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    SessionRepositoryCustomizer<RedisIndexedSessionRepository> holdfastPartialSessions() {
+      var mapper = new RedisSessionMapper();
+      return repository -> repository.setRedisSessionMapper(
+          (id, fields) -> fields.containsKey("creationTime") ? mapper.apply(id, fields) : null);
     }
   }
 
