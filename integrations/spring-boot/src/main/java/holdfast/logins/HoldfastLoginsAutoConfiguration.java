@@ -1,7 +1,9 @@
 package holdfast.logins;
 
 import jakarta.servlet.DispatcherType;
+import java.util.Map;
 import org.apache.commons.logging.LogFactory;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -26,9 +28,11 @@ import org.springframework.security.config.annotation.web.configurers.LogoutConf
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.session.MapSession;
 import org.springframework.session.config.SessionRepositoryCustomizer;
 import org.springframework.session.data.redis.RedisIndexedSessionRepository;
 import org.springframework.session.data.redis.RedisSessionMapper;
+import org.springframework.session.data.redis.RedisSessionRepository;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Applies the starter to all security filter chains of an application. */
@@ -84,19 +88,27 @@ public class HoldfastLoginsAutoConfiguration {
     }
   }
 
+  /**
+   * If two logins change one session's ID, the indexed repository and the cluster clients ignore the second one's
+   * failure, so it saves only its changes. That part of a session would fail every request until it expires.
+   */
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(RedisIndexedSessionRepository.class)
-  static class IndexedSessions {
-    /**
-     * If two logins change one session's ID, this repository ignores the second one's failure, and saves only its
-     * changes under its new ID. That part of a session would fail all of the browser's requests until it expires.
-     */
+  @ConditionalOnClass(RedisSessionRepository.class)
+  static class PartialSessions {
     @Bean
     @Order(Ordered.HIGHEST_PRECEDENCE)
-    SessionRepositoryCustomizer<RedisIndexedSessionRepository> holdfastPartialSessions() {
-      var mapper = new RedisSessionMapper();
-      return repository -> repository.setRedisSessionMapper(
-          (id, fields) -> fields.containsKey("creationTime") ? mapper.apply(id, fields) : null);
+    SessionRepositoryCustomizer<RedisSessionRepository> holdfastSessionMapper() {
+      return repository -> repository.setRedisSessionMapper(PartialSessions::wholeOrNull);
+    }
+
+    @Bean
+    @Order(Ordered.HIGHEST_PRECEDENCE)
+    SessionRepositoryCustomizer<RedisIndexedSessionRepository> holdfastIndexedSessionMapper() {
+      return repository -> repository.setRedisSessionMapper(PartialSessions::wholeOrNull);
+    }
+
+    private static @Nullable MapSession wholeOrNull(String id, Map<String, Object> fields) {
+      return fields.containsKey("creationTime") ? new RedisSessionMapper().apply(id, fields) : null;
     }
   }
 
