@@ -28,6 +28,8 @@ const flask: Framework = {
   cookies: { session: 'session', login: 'remember_token_holdfast' },
 };
 
+const CLIENT_FIRST = "the application's own RedisCluster fails in its constructor, before the package gets it";
+
 export const flaskVariants: Readonly<Record<string, Framework>> = {
   'Flask with Flask-Session': {
     ...flask,
@@ -57,5 +59,10 @@ export const flaskVariants: Readonly<Record<string, Framework>> = {
     ],
   },
   'Flask with cookie sessions': { ...flask, env: { COOKIE_SESSIONS: '1' } },
-  'Flask with a cluster client': { ...flask, isCluster: true, env: { CLUSTER_CLIENT: '1' } },
+  'Flask with a cluster client': {
+    ...flask,
+    isCluster: true,
+    env: { CLUSTER_CLIENT: '1' },
+    notApplicable: { ...flask.notApplicable, 'wrong-url': CLIENT_FIRST, 'wrong-token': CLIENT_FIRST },
+  },
 };
