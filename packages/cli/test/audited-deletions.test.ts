@@ -15,7 +15,7 @@ describe('the audit log of deletions', () => {
     http: { listen: '127.0.0.1:0' },
     log(_level, _message, fields) {
       if (fields?.audit === 'action')
-        lines.push(`${fields.token} ${fields.action} ${fields.details ?? fields.outcome}`);
+        lines.push(`${fields.token} ${fields.action} ${fields.outcome === 'ok' ? fields.details : fields.outcome}`);
     },
   });
   const redis = server.connect({ db: 5 });
@@ -49,10 +49,10 @@ describe('the audit log of deletions', () => {
     assert.deepEqual(await linesOf(() => redis.call('SESSION.DELUSER', 'ann')), byUser('db=5 deleted=1'));
     assert.deepEqual(await linesOf(() => redis.del('secret:3')), []);
     assert.deepEqual(await linesOf(() => httpDelete('?user=ann')), byUser('deleted=3'));
-    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web')), byUser('tag="web" deleted=3'));
+    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web')), byUser('tag="web" total=3'));
     assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web', { 'holdfast-tool': 'cron' })), [
       'local delete-matching deleted=3 tool="cron"',
-      ...byUser('tag="web" deleted=3 tool="cron"'),
+      ...byUser('tag="web" total=3 tool="cron"'),
     ]);
     assert.deepEqual(await linesOf(() => run('delete --user ann')), byUser('deleted=3 tool="cli"'));
   });
@@ -65,7 +65,7 @@ describe('the audit log of deletions', () => {
     assert.deepEqual(await linesOf(() => run('delete --prefix secret:')), [
       'local delete-matching requested',
       'local delete-matching deleted=2 tool="cli"',
-      'local delete-matching db=0 prefixLength=7 deleted=2 tool="cli"',
+      'local delete-matching db=0 prefixLength=7 total=2 tool="cli"',
     ]);
     assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'cron' })), byId(1, 'cron'));
     assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'a" b' })), []);
@@ -78,24 +78,30 @@ describe('the audit log of deletions', () => {
     const client = server.node.client();
     assert.match(
       (await lastOf(() => client.deleteMatching({ user: 'ann' }, { except: (id) => id === 'secret:1' }))) ?? '',
-      / delete-by-user user="ann" except=true deleted=2$/,
+      / delete-by-user user="ann" except=true total=2$/,
     );
     assert.equal(
       await lastOf(() => run('delete --user ann --tag app')),
-      'local delete-by-user user="ann" tag="app" deleted=0 tool="cli"',
+      'local delete-by-user user="ann" tag="app" total=0 tool="cli"',
     );
     assert.equal(
       await lastOf(() => run(`delete --user ann --db 5 --created-before ${time}`)),
-      `local delete-by-user user="ann" db=5 createdBefore="${time}" deleted=1 tool="cli"`,
+      `local delete-by-user user="ann" db=5 createdBefore="${time}" total=1 tool="cli"`,
     );
     assert.equal(
       await lastOf(() => httpDelete(`?db=all&prefix=secret:3&createdBefore=${time}`, { 'holdfast-tool': 'cron' })),
-      `local delete-matching db=5 prefixLength=8 createdBefore="${time}" deleted=1 tool="cron"`,
+      `local delete-matching db=5 prefixLength=8 createdBefore="${time}" total=1 tool="cron"`,
     );
     assert.match(
       (await lastOf(() => client.deleteMatching({ user: 'ann', createdBefore: Number.MAX_SAFE_INTEGER }))) ?? '',
-      / createdBefore=9007199254740991 deleted=3$/,
+      / createdBefore=9007199254740991 total=3$/,
     );
+  });
+
+  it("does not blame the node for the caller's cancellation", async () => {
+    const deletion = () =>
+      server.node.client().deleteMatching({ user: 'ann', tag: 'web' }, { signal: AbortSignal.abort() });
+    assert.match((await linesOf(() => assert.rejects(deletion))).join(), /ABORTED/);
   });
 
   it('refuses a report whose error is no code', async () => {

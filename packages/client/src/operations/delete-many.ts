@@ -109,7 +109,7 @@ export async function deleteMatching(
   checkDeletionFilter(filter);
   const { onProgress, report, ...rest } = options;
   let total = deletedBefore;
-  const end = async (error: FailureCode | null): Promise<void> => {
+  const end = async (error: FailureCode | 'ABORTED' | null): Promise<void> => {
     if (isRevocation(filter, rest.except)) return;
     const hasExceptions = rest.except !== undefined;
     await report?.({ type: 'deletion-report', filter, hasExceptions, deleted: total, error });
@@ -119,7 +119,7 @@ export async function deleteMatching(
     onProgress?.(total);
   }).catch(async (error) => {
     const failure = failureOf(error);
-    if (total > 0 || mayBeApplied(failure)) await end(failure.code);
+    if (total > 0 || mayBeApplied(failure)) await end(isRequestError(error) ? failure.code : 'ABORTED');
     failAfter(total)(error);
   });
   await end(null);

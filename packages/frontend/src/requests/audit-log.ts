@@ -78,7 +78,7 @@ export class AuditLog {
     const { tool } = principal;
     const isByUser = filter.user !== undefined;
     if (!isByUser && (tool === undefined || (deleted === 0 && error === null))) return;
-    const details = { ...conditionsOf(filter, wallOffsetMs), except: hasExceptions || undefined, deleted, tool };
+    const details = { ...conditionsOf(filter, wallOffsetMs), except: hasExceptions || undefined, total: deleted, tool };
     this.action(principal, isByUser ? 'delete-by-user' : 'delete-matching', error ?? 'ok', detailsOf(details));
   }
 
