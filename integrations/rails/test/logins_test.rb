@@ -151,6 +151,13 @@ class PasswordTest < ActionDispatch::IntegrationTest
     assert_equal 0, records
   end
 
+  test 'a change within a before_commit callback ends the logins' do
+    user = User.first
+    user.define_singleton_method(:before_committed!) { User.first.update!(password: 'another') }
+    user.update!(email: 'other@example.com')
+    assert_equal 0, records
+  end
+
   test 'a change is rolled back if the logins cannot be ended' do
     store = Holdfast::Logins.settings.instance_variable_get(:@store)
     store.stub(:delete_user, ->(*) { raise Holdfast::Logins::ServerError }) do
@@ -174,7 +181,7 @@ class SessionKeysTest < ActionDispatch::IntegrationTest
   end
 
   test 'a login under another key is reported once' do
-    assert_match(/\A.*session\[:clerk_id\].*"employee_id".*session_keys.*\n\z/, log_of('/employee', '/employee'))
+    assert_match(/\A.*session\[:clerk_id\].*\["employee_id"\].*session_keys.*\n\z/, log_of('/employee', '/employee'))
   end
 
   test "Devise's keys are not reported, nor any key after the first login" do

@@ -23,7 +23,7 @@ class PagesController < ApplicationController
   def plain = head(:ok)
   def devices = render(json: holdfast_logins(params[:scope]).devices.map(&:id))
   def reset = reset_session
-  def employee = session[:employee_id] = 1
+  def employee = session.update('employee_id' => 1, "state.#{SecureRandom.hex}" => 1)
   def forget = session.delete(:clerk_id)
 
   def remember_first

@@ -87,9 +87,14 @@ module Holdfast
           @action = action
         end
 
-        def before_committed! = @action.call
+        def before_committed!
+          @action&.call
+          @action = nil
+        end
+
+        # A save within another `before_commit` callback comes too late for this one.
+        def committed!(**) = before_committed!
         def trigger_transactional_callbacks? = false
-        def committed!(**) = nil
         def rolledback!(**) = nil
       end
 

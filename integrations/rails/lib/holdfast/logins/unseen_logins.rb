@@ -5,7 +5,9 @@ module Holdfast
     # Warns that `session_keys` may be wrong. Nothing else marks a hand-made login, so until a session has had the
     # configured key, any other key could be one.
     class UnseenLogins
-      FRAMEWORK_KEYS = /\A(session_id|_csrf_token|flash|.*return_to|(devise|holdfast|omniauth|warden)\..*)\z/
+      FRAMEWORK_KEYS = /\A(session_id|_csrf_token|flash|.*return_to)\z/
+      # Other keys belong to libraries, or differ between visitors and can hold a secret.
+      PLAIN_KEYS = /\A[a-z_]{1,30}\z/i
       REPORTED_MAX = 20
 
       def initialize(session_keys)
@@ -17,7 +19,7 @@ module Holdfast
         return if @unseen.empty? || @reported.size >= REPORTED_MAX || !session.try(:loaded?)
 
         @unseen -= session.keys
-        others = session.keys.grep_v(FRAMEWORK_KEYS) - @configured - @reported
+        others = session.keys.grep(PLAIN_KEYS).grep_v(FRAMEWORK_KEYS) - @configured - @reported
         return if @unseen.empty? || others.empty?
 
         @reported += others
