@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { GENERATION_SIZE } from '../../../packages/sessions/src/events/recent-changes.ts';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { settled } from '../failure-detection/settled.ts';
@@ -16,7 +17,7 @@ import { LOGIN_PREFIX, Traffic, type TrafficOptions, VISIT_PREFIX } from './traf
 export const BACKUPS_KEPT = 3;
 
 export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtlMs' | 'churn' | 'jobsPerSecond'> {
-  /** How many sessions are stored and expire before the traffic begins. */
+  /** How many sessions expire before the traffic begins, including the last of those that fill the history. */
   readonly fillers: number;
   /** The nodes' `--history-size`. The history is full before the traffic begins. */
   readonly historySize: string;
@@ -74,8 +75,10 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
       .map(({ name, stderr }) => `log of ${name}:\n${stderr}`)
       .join('\n');
   try {
-    print(`${await traffic.records.fillHistory()} endings have filled the history`);
-    await traffic.fill(options.fillers);
+    const endings = await traffic.records.fillHistory();
+    print(`${endings} endings have filled the history`);
+    // Only the removals since a map of `RecentChanges` began count toward its capacity.
+    await traffic.fill(Math.max(0, options.fillers - (endings % GENERATION_SIZE)));
     await traffic.begin();
     const { nodes } = cluster;
     const streamedLogouts = await streamLogouts(nodes, token, traffic);

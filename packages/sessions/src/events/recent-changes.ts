@@ -8,7 +8,7 @@ import type { SessionRecord } from '../types.ts';
  * current map reaches this size (twice the event log's length), it becomes the previous map, and the older entries are
  * forgotten.
  */
-const GENERATION_SIZE = 65_536;
+export const GENERATION_SIZE = 65_536;
 const removalsMax = new Threshold('sessions.recentRemovals', GENERATION_SIZE, [1, 16]);
 
 /** Details of recent changes that the state does not hold. They are local to a node: no command may depend on them. */
