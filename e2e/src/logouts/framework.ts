@@ -30,6 +30,8 @@ export interface Framework {
     readonly limit: Replacements;
     /** A running request that changes the session's ID cannot carry the login past a deletion. */
     readonly hasNoWindow?: boolean;
+    /** The end of an outage can log a user out, which only the framework's package prevents. */
+    readonly logsOutAfterOutage?: boolean;
   };
   /** @param sibling the directory of the first instance, when the second is prepared */
   readonly prepare?: (directory: string, sibling: string | undefined) => Promise<void>;

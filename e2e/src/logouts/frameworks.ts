@@ -150,6 +150,7 @@ export const frameworks = {
       files: { 'users.php': ['symfony-users'], 'handler.php': ['symfony-handler'], 'front.php': ['symfony-front'] },
       replacements: { 'App\\CheckedSessionHandler': 'App\\UserSessionHandler' },
       limit: { 'session_id(), $user)': "session_id(), $user, 'LIMIT', 2)" },
+      logsOutAfterOutage: true,
     },
     prepare: (directory) => prepareWithoutLogins('symfony', directory),
     command: (port) => phpApplication('symfony', port),

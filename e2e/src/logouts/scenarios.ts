@@ -170,7 +170,8 @@ export async function runScenarios(framework: Framework, run: Run): Promise<void
       await ordinary(withUsers);
       return users(withUsers, framework, rounds, store);
     });
-    await step('outage', withUsers, () => outage(withUsers));
+    const inOutage = framework.users.logsOutAfterOutage ? pair : withUsers;
+    await step('outage', inOutage, () => outage(inOutage));
   }
   if (wants('limit')) {
     await using limited = await start('limit');

@@ -27,8 +27,8 @@ use TypeError;
 /** One request's logins in one firewall, or in the firewalls that share a context. */
 final class FirewallLogins extends SessionLogins
 {
-    /** The request's attribute that makes a firewall save its token in the session. */
-    private const FIREWALL_RUN = '_security_firewall_run';
+    /** @internal The request's attribute that makes a firewall save its token in the session. */
+    public const FIREWALL_RUN = '_security_firewall_run';
     /** The default of `remember_me`. */
     private const REMEMBER_SECONDS = 31_536_000;
 

@@ -40,8 +40,12 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
     {
         $services = $container->services();
         $services->set(Connections::class)->args([$config, '%kernel.environment%', service('logger')]);
-        $services->set('holdfast.sessions', SessionHandler::class)
-            ->args([service(Connections::class), $config['sessions']['prefix'], $config['ttl']]);
+        $services->set('holdfast.sessions', SessionHandler::class)->args([
+            service(Connections::class),
+            service('request_stack'),
+            $config['sessions']['prefix'],
+            $config['ttl'],
+        ]);
         $services->set(Logins::class)->args([
             service(Connections::class),
             null,

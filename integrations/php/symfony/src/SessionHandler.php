@@ -5,6 +5,7 @@ declare(strict_types=1);
 namespace Holdfast\Symfony;
 
 use Holdfast\Logins\LoginsException;
+use Symfony\Component\HttpFoundation\RequestStack;
 use Symfony\Component\HttpFoundation\Session\Storage\Handler\AbstractSessionHandler;
 
 /** Stores sessions as Symfony's Redis handler does, but fails the request where that one would ignore an error. */
@@ -12,6 +13,7 @@ final class SessionHandler extends AbstractSessionHandler
 {
     public function __construct(
         private readonly Connections $connections,
+        private readonly RequestStack $requests,
         private readonly string $prefix,
         private readonly ?int $ttl,
     ) {
@@ -59,6 +61,8 @@ final class SessionHandler extends AbstractSessionHandler
         try {
             return $this->connections->sessions()->send([$command, $this->prefix . $sessionId, ...$rest])[0];
         } catch (LoginsException $error) {
+            // A firewall that could not read its token would remove it, if the outage ends before the response.
+            $this->requests->getMainRequest()?->attributes->remove(FirewallLogins::FIREWALL_RUN);
             // PHP sends a new session ID with the error page, which would log the user out.
             header_register_callback(static function (): void {
                 if (http_response_code() >= 500) {
