@@ -8,7 +8,11 @@ const invalidationOfAll = '>2\r\n$10\r\ninvalidate\r\n_\r\n';
 /** What has arrived by the time of a reply, including the rest of its segment. */
 async function upTo(reply: string, wire: Wire, request: string): Promise<string> {
   let received = await wire.send(`${request}\r\n`, '\n');
-  while (!received.includes(reply)) received += await wire.send('', '\n');
+  while (!received.includes(reply)) {
+    const more = await wire.send('', '\n');
+    assert.notEqual(more, '', `the connection closed after ${JSON.stringify(received)}`);
+    received += more;
+  }
   return received;
 }
 
@@ -94,7 +98,8 @@ describe('client-side caching through a proxy', () => {
   it('invalidates nothing for a write that changes nothing, on which a lock would retry for ever', async () => {
     const watcher = await track(proxy.port, 'bcast');
     await cluster.direct().set('held', 1);
-    await upTo(invalidationOf('held'), watcher, '');
+    // If the previous test's flush reaches the proxy together with this write, one invalidation of all keys covers both.
+    await upTo('invalidate', watcher, '');
     const wire = await track(proxy.port);
     const attempt = `eval "redis.call('set', KEYS[1], 2, 'nx') return redis.call('get', KEYS[1])" 1 held`;
     await upTo('1\r\n1\r\n', wire, attempt);
