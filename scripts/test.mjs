@@ -86,7 +86,8 @@ async function run({ name, program = 'mocha', args, niceness = 0, lane, route = 
   for (const stream of [child.stdout, child.stderr]) stream?.on('data', (chunk) => output.push(chunk));
   const [code, signal] = await once(child, 'close');
   freePortRanges.push(portRange);
-  if (signal) process.kill(process.pid, signal);
+  // A run that aborts, as when it is out of memory, has failed, but the other runs still report.
+  if (signal && signal !== 'SIGABRT') process.kill(process.pid, signal);
   results.push({ name, program, code: code ?? 1, startS, endS: process.uptime() });
   held.push(...output);
   if (isLive) isPrinting = false;
