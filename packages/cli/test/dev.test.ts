@@ -51,6 +51,8 @@ describe('dev', () => {
     assert.match(stdout, /^ {2}holdfast status --node 127\.0\.0\.1:7500,127\.0\.0\.1:7501,127\.0\.0\.1:7502$/m);
     assert.match(stdout, /browser: http:\/\/http\.of\.n1\n/);
     assert.ok(stdout.includes('redis://127.0.0.1:6380 redis://127.0.0.1:6381 redis://127.0.0.1:6382\n'), stdout);
+    const users = io.requests.flatMap(({ request }) => (request.type === 'store' ? [request.user] : []));
+    assert.deepEqual(users, ['demo']);
     // Stored and read through different nodes.
     assert.deepEqual(
       io.connections.slice(1).map(({ nodes }) => nodes),

@@ -115,7 +115,8 @@ async function bringUp(io: Io, cluster: LocalCluster): Promise<void> {
   const reader = await io.connect({ nodes: [last.address], timeoutMs: 10_000, token: undefined });
   try {
     const value = { greeting: 'Hello from Holdfast', at: new Date(io.nowMs()).toISOString() };
-    await writer.execute<'store'>(storeCommand(id, writer.encodeValue(value), {}));
+    // A session without a user would make every `delete --user` warn that it may have missed a login.
+    await writer.execute<'store'>(storeCommand(id, writer.encodeValue(value), { user: 'demo' }));
     io.stdout.write(`stored through ${first.name}: ${id} ${JSON.stringify(value)}\n`);
     const { data } = await reader.execute<'get'>({ type: 'get', id, stale: false });
     io.stdout.write(`read through ${last.name}:   ${id} ${JSON.stringify(reader.decodeValue(data))}\n`);
