@@ -49,20 +49,30 @@ function reservedBytes() {
   return sum;
 }
 
+/**
+ * The size is read in the same turn as the collection, because a single turn of a node can add half a MiB of garbage.
+ * @returns {number} the size of the live objects, without code
+ */
+function collectGarbage() {
+  globalThis.gc();
+  // The trusted spaces hold bytecode, and the data with which optimized code is deoptimized.
+  return getHeapSpaceStatistics()
+    .filter(({ space_name }) => !/^(code|trusted)_/.test(space_name))
+    .reduce((sum, { space_used_size }) => sum + space_used_size, 0);
+}
+
 /** @param {import('node:net').Socket} socket */
 async function report(socket) {
   const snapshotPath = await text(socket.iterator({ destroyOnReturn: false }));
+  let heapBytes = 0;
   // Buffers and native objects are freed only after the collection that finds them dead.
   for (let round = 0; round < 2; round += 1) {
-    globalThis.gc();
+    heapBytes = collectGarbage();
     await new Promise(setImmediate);
   }
-  const heap = getHeapStatistics();
-  // The trusted spaces hold bytecode, and the data with which optimized code is deoptimized.
-  const code = getHeapSpaceStatistics().filter(({ space_name }) => /^(code|trusted)_/.test(space_name));
   const memory = {
-    heapBytes: code.reduce((sum, { space_used_size }) => sum - space_used_size, heap.used_heap_size),
-    bufferBytes: heap.external_memory,
+    heapBytes,
+    bufferBytes: getHeapStatistics().external_memory,
     allocatedBytes: isMainThread ? allocatedBytes() : 0,
     reservedBytes: reservedBytes(),
   };
