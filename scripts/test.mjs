@@ -153,7 +153,9 @@ printTimes(counts);
 for (const title of counts.flatMap(({ skipped }) => skipped)) console.log(`skipped: ${title}`);
 for (const failure of counts.flatMap(({ failed }) => failed))
   console.log(`FAILED: ${failure.slice(0, FAILURE_CHARACTERS)}`);
-console.log(`${total('passes')} passed, ${total('failures')} failed, ${total('pending')} skipped`);
-// A run that could not load its files has no counts.
+// A run that crashed or could not load its files has no counts, and neither has a check. The summary must still show a failure.
 const isComplete = counts.length >= results.filter(({ program }) => program === 'mocha').length;
-process.exitCode = isComplete && results.every(({ code }) => code === 0) ? 0 : 1;
+const hasPassed = isComplete && results.every(({ code }) => code === 0);
+const failures = Math.max(total('failures'), hasPassed ? 0 : 1);
+console.log(`${total('passes')} passed, ${failures} failed, ${total('pending')} skipped`);
+process.exitCode = hasPassed ? 0 : 1;

@@ -56,6 +56,14 @@ describe('the test runner', () => {
     assert.deepEqual([code, message], [1, 'error: "packages/tabels" is neither a test file nor a folder with tests']);
   });
 
+  it('npm test counts a run that aborts as a failure', async () => {
+    const script = join(clone, 'aborts.cjs');
+    await writeFile(script, "process.kill(process.pid, 'SIGABRT');");
+    const words = [process.execPath, commands['npm test'], join(clone, 'new-folder'), '--require', script];
+    const { code, stdout } = await runProgram(['sh', '-c', 'ulimit -c 0; exec "$@"', 'sh', ...words], { cwd: root });
+    assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '0 passed, 1 failed, 0 skipped']);
+  });
+
   it("takes an option's value for no path, and recognizes each spelling of a search", async () => {
     const { selectionOf } = await import(join(root, 'scripts/test-selection.cjs'));
     for (const words of [['--grep', 'e2e'], ['-g', 'a.test.ts'], ['--grep=e2e'], ['-f', 'e2e']])
