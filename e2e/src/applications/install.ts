@@ -75,16 +75,19 @@ function aliased(release: string): string {
   return `${release.replace(/@(\d+).*/, '$1')}@npm:${release}`;
 }
 
-/** Runs the command in a folder of the cache, unless it has succeeded there with the same files of `programs`. */
+/** Runs the command in a folder of the cache, unless its last run there succeeded with the same files of `programs`. */
 async function step(folder: string, command: readonly string[]): Promise<void> {
-  const hash = createHash('sha256').update(command.join(' '));
+  const stamp = join(cache, `.${createHash('sha256').update(command.join(' ')).digest('hex')}`);
+  const hash = createHash('sha256');
   const sources = folder === '' ? [] : readdirSync(join(programs, folder), { recursive: true, withFileTypes: true });
   for (const file of sources.filter((one) => one.isFile())) hash.update(readFileSync(join(file.parentPath, file.name)));
-  const stamp = join(cache, `.${hash.digest('hex')}`);
-  if (existsSync(stamp)) return;
+  const version = sources.length === 0 ? '' : hash.digest('hex');
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === version) return;
+  // A build that fails may have removed the previous one's results.
+  rmSync(stamp, { force: true });
   print(command.join(' '));
   await new Program(command, { cwd: join(cache, folder), env: { ...process.env, PATH } }).succeeded();
-  writeFileSync(stamp, '');
+  writeFileSync(stamp, version);
 }
 
 export function packagesOf(needs: readonly string[]): string[] {
