@@ -457,11 +457,11 @@ importers:
         specifier: workspace:*
         version: link:../monitoring
       '@koromix/koffi-linux-arm64':
-        specifier: 3.5.0
-        version: 3.5.0
+        specifier: 3.5.1
+        version: 3.5.1
       '@koromix/koffi-linux-x64':
-        specifier: 3.5.0
-        version: 3.5.0
+        specifier: 3.5.1
+        version: 3.5.1
       classic-level:
         specifier: 3.0.0
         version: 3.0.0
@@ -615,11 +615,11 @@ importers:
         specifier: workspace:*
         version: link:../transport
       '@koromix/koffi-linux-arm64':
-        specifier: 3.5.0
-        version: 3.5.0
+        specifier: 3.5.1
+        version: 3.5.1
       '@koromix/koffi-linux-x64':
-        specifier: 3.5.0
-        version: 3.5.0
+        specifier: 3.5.1
+        version: 3.5.1
 
   packages/protocol:
     dependencies:
@@ -1446,13 +1446,13 @@ packages:
     peerDependencies:
       keyv: ^5.5.4
 
-  '@koromix/koffi-linux-arm64@3.5.0':
-    resolution: {integrity: sha512-uZp7bpbzcoPz5dYD4dsAlcxDDA7FWUCKWQBCuUa2/jME/gOvkkAg44QtyNeg4/aHqJkuOdM+yjowVFU69o7Oig==}
+  '@koromix/koffi-linux-arm64@3.5.1':
+    resolution: {integrity: sha512-8vw6pFLGK4qkdY5q4NiWPOFKs0sNTREkxdyi41EpCSusGEEPmCIdJ5bbGxviY4ccoE2+P5VHqFZbl+y6hqkQWA==}
     cpu: [arm64]
     os: [linux]
 
-  '@koromix/koffi-linux-x64@3.5.0':
-    resolution: {integrity: sha512-X7PbJvrqh9M6Z+lQsZB9Mr9YbOYlHVoUUdrS1wfXhAvXB3NYzPcqpoMHZMbdAbjoB8poW6/xCkZcOiPgjFEtNg==}
+  '@koromix/koffi-linux-x64@3.5.1':
+    resolution: {integrity: sha512-JgonkVeXsic592tPyo7SWPouzxYRUi3dwHZwa7YY+Vkji1IYhz5CtmRzu8OP2wEINinPi1LtNDsvpa0y+a8MwA==}
     cpu: [x64]
     os: [linux]
 
@@ -5426,9 +5426,9 @@ snapshots:
       - supports-color
       - vite
 
-  '@koromix/koffi-linux-arm64@3.5.0': {}
+  '@koromix/koffi-linux-arm64@3.5.1': {}
 
-  '@koromix/koffi-linux-x64@3.5.0': {}
+  '@koromix/koffi-linux-x64@3.5.1': {}
 
   '@leichtgewicht/ip-codec@2.0.5': {}
 
