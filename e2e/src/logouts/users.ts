@@ -96,13 +96,18 @@ export async function hasWindow(pair: Pair, { client, redis }: Holdfast): Promis
   return isOpen;
 }
 
-/** The log entries that a page costs on average, rounded, because an idle cluster writes a few of its own. */
+/** The median of the log entries that a page costs. A mean would include the bursts that expiries and their listeners write. */
 export async function writesPerPage({ first }: Pair, { client }: Holdfast): Promise<number> {
   const [jar, pages] = [await logIn(first), 20];
   await first.read(jar);
-  const before = (await client.status()).commitIndex;
-  for (let page = 0; page < pages; page += 1) await first.read(jar);
-  return Math.round(((await client.status()).commitIndex - before) / pages);
+  const entries: number[] = [];
+  for (let before = (await client.status()).commitIndex; entries.length < pages; ) {
+    await first.read(jar);
+    const after = (await client.status()).commitIndex;
+    entries.push(after - before);
+    before = after;
+  }
+  return entries.sort((left, right) => left - right)[pages / 2] ?? assert.fail();
 }
 
 /** One user logs in on many devices at once, in waves. Resolves to the number of usable sessions after each wave, and at the end. */
