@@ -38,6 +38,7 @@ export type CaseName =
   | 'stand-in'
   | 'stand-in-production'
   | 'failover'
+  | 'failed-command'
   | 'lost-quorum'
   | 'proxy-restart';
 

@@ -51,6 +51,7 @@ export const cases: Readonly<Record<CaseName, Case>> = {
   thief: { run: thief, isAlone: true },
   // It gives all accounts so far a transition record.
   transition: { run: endings.transition, isAlone: true },
+  'failed-command': { run: outages.failedCommand, isSlow: true, isAlone: true, needs: 'tap' },
   failover: { run: outages.failover, isSlow: true, isAlone: true, needs: 'three nodes' },
   'lost-quorum': { run: outages.lostQuorum, isSlow: true, isAlone: true, needs: 'three nodes' },
   'proxy-restart': { run: outages.proxyRestart, isSlow: true, isAlone: true },

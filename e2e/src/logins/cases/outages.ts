@@ -1,11 +1,13 @@
 /** Failures of Holdfast, which must log nobody out. */
 import assert from 'node:assert/strict';
 import { until } from '../../../../test-kit/src/waiting.ts';
-import { remembered, summaryOf } from '../app.ts';
+import { PASSWORD, remembered, summaryOf } from '../app.ts';
+import { Browser, type Reply } from '../browser.ts';
 import type { Site } from '../site.ts';
 import { CONCURRENCY, thief } from './thief.ts';
 
 const RECOVERY_TIMEOUT_MS = 60_000;
+const handshakeCommands = ['AUTH', 'CLIENT', 'HELLO', 'SELECT'];
 
 /** Logs users in. `visit` requests a page for each, and resolves to the number of errors. `check` waits for the recovery. */
 async function bystanders(site: Site) {
@@ -62,6 +64,40 @@ export async function failover(site: Site, rounds: number): Promise<string> {
   await Promise.allSettled(loops);
   await Promise.all(loops);
   return `no cookie works in ${total} of ${total} rounds, with ${kills} kills of the leader`;
+}
+
+/** Fails each command of a login, and then of a page, in turn. This is how an outage begins or ends during a request. */
+export async function failedCommand(site: Site): Promise<string> {
+  await using app = await (await site.spawn(({ logins }) => ({ SESSIONS_URL: logins }))).listening();
+  /** Resolves to undefined if the request has fewer commands. */
+  const sendFailing = async (position: number, send: () => Promise<Reply>) => {
+    let count = 0;
+    using watch = site.servers.tap.watch(
+      ([name = '']) => !handshakeCommands.includes(name) && ++count === position,
+      true,
+    );
+    const { status } = await send();
+    return watch.commands[0] && { status, what: `command ${position}, ${watch.commands[0][0]},` };
+  };
+
+  let [login, page] = [0, 0];
+  for (; ; login += 1) {
+    const [ann, browser] = [await app.register(), new Browser()];
+    await app.call(browser, 'keep/book');
+    const failure = await sendFailing(login + 1, () => app.send(browser, `login/${ann.name}`, { password: PASSWORD }));
+    if (failure === undefined) break;
+    if (failure.status >= 500) continue;
+    assert.equal(await app.user(browser), ann.name, `a login whose ${failure.what} failed only looked successful`);
+  }
+  for (; ; page += 1) {
+    const ann = await app.register();
+    const browser = await app.logIn(ann);
+    const failure = await sendFailing(page + 1, () => app.send(browser, ''));
+    if (failure === undefined) break;
+    assert.equal(await app.user(browser), ann.name, `a page whose ${failure.what} failed logged its user out`);
+  }
+  assert.ok(login > 0 && page > 0, 'the requests sent no command');
+  return `${login} commands of a login, and ${page} of a page`;
 }
 
 export async function lostQuorum(site: Site): Promise<void> {

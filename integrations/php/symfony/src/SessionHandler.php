@@ -62,7 +62,11 @@ final class SessionHandler extends AbstractSessionHandler
             return $this->connections->sessions()->send([$command, $this->prefix . $sessionId, ...$rest])[0];
         } catch (LoginsException $error) {
             // A firewall that could not read its token would remove it, if the outage ends before the response.
-            $this->requests->getMainRequest()?->attributes->remove(FirewallLogins::FIREWALL_RUN);
+            // A login continues if only the lookup of its new ID fails, so its token must still be saved.
+            $request = $this->requests->getMainRequest();
+            if ($request?->cookies->get(session_name()) === $sessionId) {
+                $request->attributes->remove(FirewallLogins::FIREWALL_RUN);
+            }
             // PHP sends a new session ID with the error page, which would log the user out.
             header_register_callback(static function (): void {
                 if (http_response_code() >= 500) {
