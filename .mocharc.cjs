@@ -18,7 +18,7 @@ module.exports = {
   extension: [TEST_SUFFIX],
   // Mocha runs these in addition to the paths on its command line.
   spec: paths.length === 0 ? testFilesIn('.') : paths.flatMap(inSubfolders),
-  require: './test-kit/src/enable-debug-checks.ts',
+  require: './test-kit/src/mocha-setup.ts',
   reporter: './scripts/reporter.mjs',
   // Detects a hang. It is not a bound on speed.
   timeout: 300_000,

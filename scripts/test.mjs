@@ -78,7 +78,8 @@ async function run({ name, program = 'mocha', args, niceness = 0, lane, route = 
     HOLDFAST_TEST_PORT_RANGE: portRange,
     HOLDFAST_TEST_ROUTE: route,
   };
-  const words = program === 'mocha' ? [...asked, ...args] : args;
+  // A forgotten `it.only` would hide the other tests of its run.
+  const words = program === 'mocha' ? [...(isSelection ? [] : ['--forbid-only']), ...asked, ...args] : args;
   const startS = process.uptime();
   const child = spawn(join(root, 'node_modules', '.bin', program), words, { cwd: root, stdio, env });
   if (child.pid) setPriority(child.pid, Math.min(19, getPriority() + niceness));

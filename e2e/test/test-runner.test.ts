@@ -1,4 +1,4 @@
-/** How contributors select tests. Mocha only lists them here, with `--dry-run`. */
+/** How contributors select tests, and which runs fail. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -61,6 +61,14 @@ describe('the test runner', () => {
     await writeFile(script, "process.kill(process.pid, 'SIGABRT');");
     const words = [process.execPath, commands['npm test'], join(clone, 'new-folder'), '--require', script];
     const { code, stdout } = await runProgram(['sh', '-c', 'ulimit -c 0; exec "$@"', 'sh', ...words], { cwd: root });
+    assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '0 passed, 1 failed, 0 skipped']);
+  });
+
+  it('fails a test that leaves a rejection unhandled', async () => {
+    const file = join(clone, 'rejects.cjs');
+    await writeFile(file, "it('rejects', () => { Promise.reject(new Error('lost')); return new Promise(() => {}); });");
+    const words = ['env', '-u', 'HOLDFAST_TEST_COUNTS', process.execPath, commands.mocha, file];
+    const { code, stdout } = await runProgram(words, { cwd: root });
     assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '0 passed, 1 failed, 0 skipped']);
   });
 

@@ -43,15 +43,12 @@ export async function untakenOf(
 /** Collects the unhandled rejections during a run, each of which would end a process. */
 export async function untakenDuring(run: () => Promise<unknown>): Promise<readonly unknown[]> {
   const untaken: unknown[] = [];
-  const listeners = process.listeners('unhandledRejection');
   const note = (reason: unknown) => untaken.push(reason);
-  // Mocha's own handler would end the run.
-  process.removeAllListeners('unhandledRejection').on('unhandledRejection', note);
+  process.on('unhandledRejection', note);
   try {
     await run();
     return untaken;
   } finally {
     process.off('unhandledRejection', note);
-    for (const listener of listeners) process.on('unhandledRejection', listener);
   }
 }
