@@ -44,6 +44,23 @@ describe('.ci/with-node', () => {
   });
 });
 
+describe('.ci/run', () => {
+  it('counts a run without totals as a failure', async () => {
+    await using scratch = await temporaryDirectory();
+    const scripts = {
+      run: read('.ci/run'),
+      'install-programs': '',
+      lts: '',
+      'with-node': '[[ $3 == test ]] || exit 137; echo "5 passed, 0 failed, 1 skipped"',
+    };
+    await mkdir(join(scratch.path, '.ci'));
+    for (const [name, text] of Object.entries(scripts)) await writeFile(join(scratch.path, '.ci', name), text);
+    for (const name of ['package.json', 'deploy']) await symlink(join(root, name), join(scratch.path, name));
+    const { code, stdout } = await runProgram(['bash', join(scratch.path, '.ci/run')]);
+    assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '5 passed, 1 failed, 1 skipped']);
+  });
+});
+
 describe('the build', () => {
   it('checks the types of every package', () => {
     const checked = JSON.parse(read('tsconfig.json')).references.map(({ path }: { path: string }) => path);
