@@ -3,7 +3,7 @@ import type { EndCause, UserHistory } from '@holdfast/protocol';
 
 const descriptions: Readonly<Record<EndCause, string>> = {
   deleted: 'deleted by its ID, as at a logout',
-  'deleted-by-filter': 'deleted by a filter or a conditional request',
+  'deleted-by-filter': "deleted by a filter, a conditional request or a cache's eviction",
   revoked: "the user's sessions were deleted",
   'revoked-one': "this one of the user's devices was logged out",
   'revoked-others': "the user's sessions were deleted, except one",
@@ -14,7 +14,7 @@ const descriptions: Readonly<Record<EndCause, string>> = {
   evicted: 'a quota evicted it',
   flushed: 'its database was flushed',
   'user-removed': 'it was overwritten without this user, or its user was changed',
-  restore: 'a backup was restored; the sessions that it removed are not listed',
+  restore: 'a backup was restored; any sessions that it removed are not listed',
 };
 
 /** A cause of a later release is its own description. */
