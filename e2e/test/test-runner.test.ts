@@ -64,12 +64,13 @@ describe('the test runner', () => {
     assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '0 passed, 1 failed, 0 skipped']);
   });
 
-  it('fails a test that leaves a rejection unhandled', async () => {
+  it('fails a run with an unhandled rejection, and names its test', async () => {
     const file = join(clone, 'rejects.cjs');
-    await writeFile(file, "it('rejects', () => { Promise.reject(new Error('lost')); return new Promise(() => {}); });");
+    await writeFile(file, "it('rejects', () => void Promise.reject(new Error('lost')));");
     const words = ['env', '-u', 'HOLDFAST_TEST_COUNTS', process.execPath, commands.mocha, file];
     const { code, stdout } = await runProgram(words, { cwd: root });
-    assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '0 passed, 1 failed, 0 skipped']);
+    assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '1 passed, 1 failed, 0 skipped']);
+    assert.match(stdout, /after "rejects": Error: lost/);
   });
 
   it("takes an option's value for no path, and recognizes each spelling of a search", async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Clock } from '@holdfast/base';
 import { failureOf, type ReplyTarget, transferMs } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { metadata } from '../../../test-kit/src/metadata.ts';
 import { testService } from '../../../test-kit/src/test-service.ts';
 import { localPrincipal, ProxySenders, Requester, type RequestService, Sender } from '../src/index.ts';
 import { OutgoingRequest } from '../src/requests/outgoing-request.ts';
@@ -103,7 +104,7 @@ describe('a write with a sender', () => {
     const code = store(sender).catch((error) => failureOf(error).code);
     sender.disconnect(() => {});
     assert.equal(sender.hasClosed, true);
-    attempts[0]?.target.reply(0, 'store', {});
+    attempts[0]?.target.reply(0, 'store', metadata);
     assert.deepEqual([await code, attempts.length], ['UNREACHABLE', 1]);
   });
 
