@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from django.contrib.sessions.backends import cache
+from django.contrib.sessions.backends import cache, cached_db
 from django.core.cache.backends.base import InvalidCacheKey
 
 from ._session import CheckedSession
@@ -29,13 +29,23 @@ class _StrictCacheStore(cache.SessionStore):
         return data or {}
 
 
+class _StrictCachedDbStore(cached_db.SessionStore):
+    """Django's own `save` ignores an error of the cache, whose earlier data would then hide a successful login."""
+
+    _cache: Any
+    _session: dict[str, Any]
+
+    def save(self, must_create: bool = False) -> None:
+        super(cached_db.SessionStore, self).save(must_create)
+        self._cache.set(self.cache_key, self._session, self.get_expiry_age())
+
+
 def _create_store() -> type[CheckedSession]:
     wrapped = wrapped_store()
     bases: tuple[type, ...] = (wrapped,)
-    if wrapped is cache.SessionStore:
-        bases = (_StrictCacheStore,)
-    elif issubclass(wrapped, cache.SessionStore):
-        bases = (wrapped, _StrictCacheStore)
+    for plain, strict in (cache.SessionStore, _StrictCacheStore), (cached_db.SessionStore, _StrictCachedDbStore):
+        if issubclass(wrapped, plain):
+            bases = (strict,) if wrapped is plain else (wrapped, strict)
     # Django signs stored sessions with the name of the store's class.
     names = {"__module__": __name__, "__qualname__": wrapped.__qualname__}
     return type("SessionStore", (CheckedSession, *bases), names)
