@@ -223,6 +223,9 @@ class SettingsTest(Case):
             for change in ({"SESSION_CACHE_ALIAS": "sessions"}, {"DJANGO_REDIS_IGNORE_EXCEPTIONS": True}):
                 with override_settings(**change):
                     self.assertEqual(check_ids(), ["holdfast_logins.W001"])
+        cached_db = {**OPTIONS, "ENGINE": "django.contrib.sessions.backends.cached_db"}
+        with override_settings(HOLDFAST_LOGINS=cached_db, CACHES=ignoring, SESSION_CACHE_ALIAS="sessions"):
+            self.assertEqual(check_ids(), ["holdfast_logins.W001"])
 
     def test_the_stand_in_fails_the_check_in_production(self):
         with patch.dict(vars(mail)):

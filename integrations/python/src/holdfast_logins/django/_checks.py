@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from django.conf import settings
-from django.contrib.sessions.backends import cache
+from django.contrib.sessions.backends import cache, cached_db
 from django.core import checks
 
 from .._errors import ConfigurationError
@@ -25,8 +25,7 @@ def check_settings(**_: object) -> list[checks.CheckMessage]:
 
 def check_cache(**_: object) -> list[checks.CheckMessage]:
     try:
-        # The engine `cached_db` reads the database if the cache returns nothing.
-        if not issubclass(wrapped_store(), cache.SessionStore):
+        if not issubclass(wrapped_store(), (cache.SessionStore, cached_db.SessionStore)):
             return []
     except ConfigurationError:
         return []
@@ -36,7 +35,7 @@ def check_cache(**_: object) -> list[checks.CheckMessage]:
         return []
     warning = checks.Warning(
         f"The cache {settings.SESSION_CACHE_ALIAS!r} holds the sessions and has IGNORE_EXCEPTIONS, "
-        "so an outage logs users out.",
+        "so an outage logs users out, or loses their logins.",
         hint="Give the sessions a cache with IGNORE_EXCEPTIONS set to False, and name it in SESSION_CACHE_ALIAS.",
         id="holdfast_logins.W001",
     )
