@@ -4,6 +4,8 @@ require_once 'Symfony/Component/BrowserKit/autoload.php';
 require_once __DIR__ . '/kernel.php';
 
 use Symfony\Bundle\FrameworkBundle\KernelBrowser;
+use Symfony\Component\HttpFoundation\Request;
+use Symfony\Component\HttpFoundation\RequestStack;
 
 class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
 {
@@ -59,6 +61,24 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->assertResponseStatusCodeSame(500);
         $this->assertTrue($browser->getRequest()->getSession()->has('_security_main'));
         $this->assertSame('eve', $this->visit($browser, '/')['user']);
+    }
+
+    public function testFailedReadKeepsTheTokenOfItsSession(): void
+    {
+        $run = '_security_firewall_run';
+        $requests = new RequestStack();
+        $requests->push($request = new Request([], [], [$run => true], [session_name() => 'current']));
+        // The stand-in refuses every command on sessions.
+        $connections = new Holdfast\Symfony\Connections(['url' => 'memory://'], 'test', new Psr\Log\NullLogger());
+        $handler = new Holdfast\Symfony\SessionHandler($connections, $requests, 'sf_s', null);
+        foreach (['new' => true, 'current' => false] as $id => $savesToken) {
+            try {
+                $handler->read($id);
+                $this->fail('The read succeeded.');
+            } catch (Holdfast\Logins\LoginsException) {
+                $this->assertSame($savesToken, $request->attributes->has($run), $id);
+            }
+        }
     }
 
     public function testSessionWithRenamedUserClass(): void
