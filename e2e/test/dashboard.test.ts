@@ -1,12 +1,15 @@
 /** The dashboard of real nodes, while they are killed one after the other. */
+import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { sleep } from '../../test-kit/src/waiting.ts';
 import { describeInBrowser } from '../src/browser.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
 
-describeInBrowser('the dashboard of a cluster', function (browser) {
-  this.timeout(120_000);
+/** On a busy host, a node can be slower than its peers for a moment. That warning stays in the heading for a minute. */
+const HEADING_TIMEOUT_MS = 150_000;
+
+describeInBrowser('the dashboard of a cluster', (browser) => {
   let cluster: ClusterProcess;
 
   before(async () => {
@@ -31,7 +34,11 @@ describeInBrowser('the dashboard of a cluster', function (browser) {
     const [n1, n2, n3] = cluster.nodes;
     const appToken = (await cluster.run('token', 'create', 'shop', '--role', 'app')).trim();
     const page = await browser().newPage();
-    const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
+    const heading = (name: string) =>
+      page
+        .getByRole('heading', { level: 1, name })
+        .waitFor({ timeout: HEADING_TIMEOUT_MS })
+        .catch(async () => assert.fail(`the heading is not "${name}":\n${await page.locator('body').innerText()}`));
     await page.goto(n1?.dashboard ?? '');
     await heading('Healthy: tolerates 1 node failure');
     // The same page, reported by another node.
