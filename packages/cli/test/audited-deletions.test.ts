@@ -68,7 +68,7 @@ describe('the audit log of deletions', () => {
       'local delete-matching db=0 prefixLength=7 total=2 tool="cli"',
     ]);
     assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'cron' })), byId(1, 'cron'));
-    assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'a" b' })), []);
+    assert.deepEqual(await linesOf(() => httpDelete('/secret:1', { 'holdfast-tool': 'a" b' })), byId(1, 'other'));
     assert.deepEqual(await linesOf(() => httpDelete('/secret:1')), []);
   });
 

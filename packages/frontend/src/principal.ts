@@ -18,9 +18,10 @@ export interface Principal {
   readonly tool?: string;
 }
 
-/** Notes the tool that a caller has announced. Anything but a short name is ignored, because it would be logged. */
+/** Notes the tool that a caller has announced. Its name is logged, so anything but a short, plain one becomes `other`. */
 export function withTool(principal: Principal, tool: unknown): Principal {
-  return typeof tool === 'string' && /^[a-z][a-z0-9-]{0,31}$/.test(tool) ? { ...principal, tool } : principal;
+  if (typeof tool !== 'string') return principal;
+  return { ...principal, tool: /^[a-z][a-z0-9-]{0,31}$/.test(tool) ? tool : 'other' };
 }
 
 export function rootPrincipal(address: string): Principal {
