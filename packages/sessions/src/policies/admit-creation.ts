@@ -2,7 +2,7 @@ import { RequestError, staysDeleted } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
 
 /**
- * Decides whether a command may create a session. Every command that creates one must ask.
+ * Decides whether a command may create a session. Every command that creates one must ask, except a restore.
  * @param isConditional the command itself requires the session to be missing
  * @returns false if the write is dropped, and must report success without storing anything
  * @throws {RequestError} VALIDATION for a conditional write, with nothing changed
