@@ -1,7 +1,7 @@
 /** The quick cases of the conformance test, for each package. `npm run prove -- logins` runs all cases, and more rounds. */
 import assert from 'node:assert/strict';
 import { skip } from '../../test-kit/src/skip.ts';
-import { quickCases } from '../src/logins/cases/index.ts';
+import { casesOf, quickCasesOf } from '../src/logins/cases/index.ts';
 import { rules } from '../src/logins/framework.ts';
 import { frameworks } from '../src/logins/frameworks/index.ts';
 import { runCases } from '../src/logins/runner.ts';
@@ -23,13 +23,20 @@ describe('the packages for logins', function () {
       const reason = await framework.install?.();
       if (reason !== undefined) skip(context, reason);
     };
-    const { removals = [], notApplicable, keptByFramework, lint } = framework;
+    const { removals = [], notApplicable, notYet, keptByFramework, lint } = framework;
 
     if (removals.length > 0) {
       it(`${name} has a removal that applies for each rule`, async () => {
-        for (const removal of removals) await editedFiles(inClone(framework.source), removal);
+        const names = casesOf(framework).map((one) => one.name);
+        for (const removal of removals) {
+          assert.ok(names.includes(removal.case), `there is no case ${removal.case}`);
+          await editedFiles(inClone(framework.source), removal);
+        }
         const isCovered = (rule: (typeof rules)[number]) =>
-          removals.some((removal) => removal.case === rule) || notApplicable?.[rule] || keptByFramework?.[rule];
+          removals.some((removal) => removal.case === rule) ||
+          notApplicable?.[rule] ||
+          notYet?.includes(rule) ||
+          keptByFramework?.[rule];
         assert.deepEqual(
           rules.filter((rule) => !isCovered(rule)),
           [],
@@ -49,7 +56,7 @@ describe('the packages for logins', function () {
         servers ??= Servers.start(1);
         const { results, logs } = await runCases(framework, {
           servers: await servers,
-          names: quickCases,
+          names: quickCasesOf(framework),
           rounds: ROUNDS,
         });
         const failures = results

@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { mkdtemp, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Program } from '../program.ts';
 import { cache, PATH } from './install.ts';
+import { killWorkers } from './kill-workers.ts';
 import { movedTo, type Replacements, type Route, recipe, replaced } from './recipes.ts';
 import { CookieJar, plainSite, type Site } from './site.ts';
 import { lifetimeS, type Stack } from './stacks.ts';
@@ -74,10 +74,4 @@ export class Application extends Program {
     if (!this.hasEnded) killWorkers(this.pid);
     await super.kill();
   }
-}
-
-/** PHP's workers would outlive their server, and keep serving on its port. */
-export function killWorkers(server: number | undefined): void {
-  const workers = readFileSync(`/proc/${server}/task/${server}/children`, 'utf8');
-  for (const pid of workers.match(/\d+/g) ?? []) process.kill(Number(pid), 'SIGKILL');
 }

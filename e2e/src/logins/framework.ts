@@ -72,7 +72,8 @@ export interface Instance {
 
 /** Takes one rule, or a part of it, out of the package. Its case must then fail. */
 export interface Removal {
-  readonly case: CaseName;
+  /** A `CaseName`, or the name of one of the variant's `ownCases`. */
+  readonly case: string;
   readonly what: string;
   /** Each `from` occurs exactly once in its file, whose path begins in the package's folder. */
   readonly edits: readonly (readonly [file: string, from: string, to: string])[];
@@ -115,6 +116,8 @@ export interface Framework {
   readonly isCluster?: boolean;
   /** For each case that does not apply, the reason. */
   readonly notApplicable?: Readonly<Partial<Record<CaseName, string>>>;
+  /** The cases of rules that the package does not follow yet. Its page in the manual says what is missing. */
+  readonly notYet?: readonly CaseName[];
   /** Usually only the first variant has removals. It then needs one for each rule, unless `keptByFramework` has the rule. */
   readonly removals?: readonly Removal[];
   /** For each rule that holds without any code in the package, the reason. */

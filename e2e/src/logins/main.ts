@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { chosen } from '../applications/chosen.ts';
 import { print, seconds } from '../stress-tests/output.ts';
-import { caseNames, cases, quickCases } from './cases/index.ts';
+import { casesOf, type NamedCase } from './cases/index.ts';
 import type { Framework } from './framework.ts';
 import { frameworks } from './frameworks/index.ts';
 import { type Result, runCases } from './runner.ts';
@@ -12,10 +12,10 @@ import { Servers } from './servers.ts';
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { only: text, cases: text, steps: text, rounds: text } });
 const variants = chosen(values.only, Object.keys(frameworks));
-const wanted = chosen<string>(values.cases, [...caseNames, 'quick']);
-const names = caseNames.filter(
-  (name) => wanted.includes(name) || (wanted.includes('quick') && quickCases.includes(name)),
-);
+const allCases = variants.flatMap((variant) => casesOf(frameworks[variant] as Framework));
+const wanted = chosen(values.cases, [...new Set(allCases.map(({ name }) => name)), 'quick']);
+const isWanted = ({ name, isSlow }: NamedCase): boolean =>
+  wanted.includes(name) || (wanted.includes('quick') && !isSlow);
 const steps = chosen(values.steps ?? (values.cases && 'cases'), ['cases', 'removals', 'installations']);
 const rounds = Number(values.rounds ?? 100);
 assert.ok(Number.isInteger(rounds) && rounds > 0, '--rounds must be a positive whole number');
@@ -41,6 +41,8 @@ async function runVariant(variant: string, framework: Framework, servers: Server
     );
   };
 
+  const names = casesOf(framework).flatMap((one) => (isWanted(one) ? one.name : []));
+  if (names.length === 0) return;
   const reason = await framework.install?.();
   if (reason !== undefined) return fail('setup', reason);
   if (steps.includes('cases')) await check('', { names });
@@ -60,7 +62,7 @@ async function runVariant(variant: string, framework: Framework, servers: Server
 }
 
 {
-  const needsThree = steps.includes('cases') && names.some((name) => cases[name].needs === 'three nodes');
+  const needsThree = steps.includes('cases') && allCases.some((one) => isWanted(one) && one.needs === 'three nodes');
   await using servers = await Servers.start(needsThree ? 3 : 1);
   for (const variant of variants) {
     print(variant);

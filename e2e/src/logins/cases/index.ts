@@ -1,4 +1,4 @@
-import type { CaseName } from '../framework.ts';
+import type { CaseName, Framework } from '../framework.ts';
 import type { Site } from '../site.ts';
 import * as devices from './devices.ts';
 import * as endings from './endings.ts';
@@ -18,7 +18,7 @@ export interface Case {
   readonly needs?: 'tap' | 'chromium' | 'redis-server' | 'three nodes';
 }
 
-export const cases: Readonly<Record<CaseName, Case>> = {
+const cases: Readonly<Record<CaseName, Case>> = {
   page: { run: pageOfDevices, needs: 'chromium' },
   limit: { run: devices.deviceLimit },
   'rule-1': { run: rules.onlyFreshLoginsCreate },
@@ -57,5 +57,18 @@ export const cases: Readonly<Record<CaseName, Case>> = {
   'proxy-restart': { run: outages.proxyRestart, isSlow: true, isAlone: true },
 };
 
-export const caseNames = Object.keys(cases) as CaseName[];
-export const quickCases = caseNames.filter((name) => !cases[name].isSlow);
+export interface Variant extends Framework {
+  /** Cases that concern this framework alone, such as those of its add-ons, by name. */
+  readonly ownCases?: Readonly<Record<string, Case>>;
+}
+
+export type NamedCase = Case & { readonly name: string };
+
+/** The variant's own cases come first, because the shared ones end with outages. */
+export function casesOf({ ownCases }: Variant): NamedCase[] {
+  return Object.entries({ ...ownCases, ...cases }).map(([name, one]) => ({ ...one, name }));
+}
+
+export function quickCasesOf(variant: Variant): string[] {
+  return casesOf(variant).flatMap(({ name, isSlow }) => (isSlow ? [] : name));
+}

@@ -1,4 +1,4 @@
-import type { Framework } from '../framework.ts';
+import type { Variant } from '../cases/index.ts';
 import { djangoVariants } from './django.ts';
 import { expressVariants } from './express.ts';
 import { flaskVariants } from './flask.ts';
@@ -8,7 +8,7 @@ import { springVariants } from './spring.ts';
 import { symfonyVariants } from './symfony.ts';
 
 /** By the names that `--only` takes. */
-export const frameworks: Readonly<Record<string, Framework>> = {
+export const frameworks: Readonly<Record<string, Variant>> = {
   ...expressVariants,
   ...djangoVariants,
   ...flaskVariants,
