@@ -46,8 +46,8 @@ describe("the runbooks for users' sessions", function () {
     node = await cluster.add(['--token-file', tokenFile]);
     proxy = await ProxyProcess.start(cluster.addresses);
     root = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
-    const token = await cluster.run('token', 'create', 'helpdesk', '--role', 'app');
-    writeFileSync(join(cluster.directory, 'helpdesk'), token, { mode: 0o600 });
+    const token = await cluster.run('token', 'create', 'on-call', '--role', 'app');
+    writeFileSync(join(cluster.directory, 'on-call'), token, { mode: 0o600 });
   });
   after(async () => {
     await root?.close();
@@ -76,7 +76,7 @@ describe("the runbooks for users' sessions", function () {
           .replaceAll('--db 5', `--db ${db}`)
           .replaceAll('2026-11-23T12:00:00Z', time);
         const holdfast = `holdfast() { '${process.execPath}' '${command}' "$@" --timeout 1m; }`;
-        const env = { ...process.env, HOLDFAST_NODE: node.address, HOLDFAST_TOKEN_FILE: 'helpdesk' };
+        const env = { ...process.env, HOLDFAST_NODE: node.address, HOLDFAST_TOKEN_FILE: 'on-call' };
         const result = await runProgram(['sh', '-ec', `${holdfast}\n${script}`], { cwd: cluster.directory, env });
         assert.equal(result.code, 0, result.stderr);
         return result;

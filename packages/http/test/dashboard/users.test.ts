@@ -1,4 +1,4 @@
-/** The jobs of a helpdesk, on a real node. */
+/** The jobs of an operator, on a real node. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { Client } from '@holdfast/client';
