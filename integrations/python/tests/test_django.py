@@ -165,6 +165,7 @@ class SessionTest(Case):
     def test_the_stand_in_has_a_limit_and_a_lifetime(self):
         with override_settings(HOLDFAST_LOGINS={**OPTIONS, "LIMIT": 2, "LIFETIME": timedelta(hours=1)}):
             clients = [logged_in(self.ann) for _ in range(3)]
+            self.assertEqual([name_of(client) for client in clients], ["ann", "ann", "ann"])
             self.assertEqual([name_of(client) for client in clients], ["", "ann", "ann"])
             with patch("holdfast_logins._memory._now_ms", return_value=1e15):
                 self.assertEqual(name_of(clients[2]), "")

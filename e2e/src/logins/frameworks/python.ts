@@ -73,13 +73,13 @@ export const coreRemovals: readonly Removal[] = [
   inCore(
     'rule-11',
     'the transition record',
-    'if self.check(login):\n            return True',
-    'if not login.secrets or self.check(login):\n            return True',
+    'if self.check(login, keeps_expiry=keeps_expiry):',
+    'if not login.secrets or self.check(login, keeps_expiry=keeps_expiry):',
   ),
   inCore(
     'transition',
     'its deletion at a logout',
-    '[self._key("t", claim.user) for claim in login.claims]',
+    '[self._key("t", claim.user) for claim in login.claims if not claim.is_new]',
     'keys = [key for key in keys if ":login:t" not in key]',
   ),
   inCore('two-applications', 'the prefix in a list', 'rows(user, self._prefix)', 'rows(user, self._prefix[:4])'),

@@ -1,7 +1,7 @@
 """Login records on Holdfast. Applications use `holdfast_logins.django` or `holdfast_logins.flask`."""
 
+from ._devices import Device
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError, ServerError
-from ._records import Device
 
 __all__ = [
     "ConfigurationError",

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from dataclasses import astuple, dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 SESSION_FIELD = "_holdfast_login"
@@ -25,6 +25,8 @@ class Claim:
     """None for a login from before the package, which relies on the user's transition record."""
     ttl_ms: int = 0
     authenticated_at: float = 0
+    is_new: bool = field(default=False, compare=False)
+    """Whether the running request has created the record. It is not stored."""
 
 
 @dataclass(frozen=True)
@@ -43,7 +45,7 @@ class Login:
         return cls(tuple(Claim(*fields) for fields in stored or ())).up_to(user)
 
     def dump(self) -> list[list[Any]]:
-        return [list(astuple(claim)) for claim in self.claims]
+        return [[claim.user, claim.secret, claim.ttl_ms, claim.authenticated_at] for claim in self.claims]
 
     @property
     def user(self) -> str:

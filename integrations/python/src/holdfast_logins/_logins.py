@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import json
 import logging
 import math
 import re
@@ -11,15 +10,16 @@ import secrets
 import time
 from collections.abc import Iterable
 from dataclasses import replace
-from datetime import datetime, timedelta, timezone
+from datetime import timedelta
 from itertools import islice
 
 from redis import Redis, RedisCluster
 
+from ._devices import Device, fold, list_devices, record_value
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError
 from ._login import Claim, Login, user_id
 from ._memory import MemoryRecords
-from ._records import Check, Device, Limit, NewRecord, Records, Row
+from ._records import Check, Limit, NewRecord, Records
 from ._server import ServerRecords, connect
 
 logger = logging.getLogger("holdfast_logins")
@@ -48,39 +48,36 @@ def _clean(header: str | None) -> str:
     return CONTROL_CHARACTERS.sub("", text)[:HEADER_MAX]
 
 
-def _value(agent: str = "", address: str = "") -> str:
-    return json.dumps({"agent": agent, "address": address}, ensure_ascii=False, separators=(",", ":"))
-
-
-def _field(row: Row, name: str) -> str:
-    try:
-        return str(json.loads(row.value)[name])
-    except (ValueError, TypeError, KeyError):
-        return ""
-
-
-def _time(ms: int) -> datetime:
-    return datetime.fromtimestamp(ms / 1000, timezone.utc)
+def _checked_limit(limit: object) -> int | None:
+    if limit is not None and (isinstance(limit, bool) or not isinstance(limit, int) or limit < 1):
+        raise ConfigurationError(
+            "Holdfast's LIMIT must be a positive number of devices, None, or a function that returns one of these."
+        )
+    return limit
 
 
 class Logins:
     """One application's login records. The parameters are its settings, so they are checked whatever their types."""
 
-    def __init__(self, url: object, client: object, prefix: object, limit: object, lifetime: object) -> None:
+    def __init__(
+        self, url: object, client: object, prefix: object, limit: object, lifetime: object, user: object = None
+    ) -> None:
         if not isinstance(prefix, str) or not prefix:
             raise ConfigurationError('Holdfast needs a PREFIX that no other application uses, such as "shop:".')
-        if limit is not None and (isinstance(limit, bool) or not isinstance(limit, int) or limit < 1):
-            raise ConfigurationError("Holdfast's LIMIT must be a positive number of devices, or None.")
+        if user is not None and not callable(user):
+            raise ConfigurationError("Holdfast's USER must be a function that returns a user's lasting ID, or None.")
         if lifetime is not None and not (isinstance(lifetime, int | float | timedelta) and seconds(lifetime) >= 1):
             raise ConfigurationError("Holdfast's LIFETIME must be a timedelta or a number of seconds from 1, or None.")
         self._marker = f"{prefix}transition"
         self._prefix = f"{prefix}login:"
-        self._limit = None if limit is None else Limit(limit, f"{self._prefix}d")
+        self._limit = limit if callable(limit) else _checked_limit(limit)
+        self._user = user
+        self.has_user_function = user is not None
         self._lifetime_ms = None if lifetime is None else math.ceil(seconds(lifetime) * 1000)
         self.is_stand_in = url == MEMORY_URL
         self._records: Records
         if self.is_stand_in:
-            self._records = MemoryRecords(f"{self._prefix}t")
+            self._records = MemoryRecords(self._prefix)
         elif isinstance(client, Redis | RedisCluster):
             self._records = ServerRecords(client)
         elif client is not None:
@@ -98,6 +95,18 @@ class Logins:
             raise ConfigurationError(f"{problem} That is allowed only in tests and with DEBUG. Set the proxy's URL.")
         logger.warning("%s Use it only in tests and development.", problem)
 
+    def clear_stand_in(self) -> None:
+        if isinstance(self._records, MemoryRecords):
+            self._records.clear()
+
+    def user_of(self, account: object, framework_id: object) -> str:
+        """The ID that the records of this `account`, which is the framework's user, carry."""
+        return user_id(self._user(account) if self._user else framework_id)
+
+    def _limit_of(self, account: object) -> Limit | None:
+        devices = _checked_limit(self._limit(account)) if callable(self._limit) else self._limit
+        return Limit(devices, f"{self._prefix}d") if devices else None
+
     def _key(self, letter: str, source: str) -> str:
         return f"{self._prefix}{letter}{hashlib.sha256(source.encode()).hexdigest()[:31]}"
 
@@ -107,16 +116,18 @@ class Logins:
             for index, claim in enumerate(login.claims)
         ]
 
-    def check(self, login: Login, ttl_ms: int = 0) -> bool:
-        """Whether all records of the login exist. Those with a TTL below `ttl_ms` get that one."""
+    def check(self, login: Login, *, keeps_expiry: bool = True) -> bool:
+        """Whether all records of the login exist."""
         checks = [
-            Check(key, claim.user, ttl_ms if claim.secret and claim.ttl_ms < ttl_ms else None)
+            # With a TTL, the check of a new record does not count as the browser's return.
+            Check(key, claim.user, claim.ttl_ms if claim.is_new else None, keeps_expiry)
             for key, claim in zip(self._keys(login), login.claims, strict=True)
         ]
         return self._records.check(checks)
 
-    def admit(self, login: Login) -> bool:
-        if self.check(login):
+    def admit(self, login: Login, *, keeps_expiry: bool = False) -> bool:
+        """`keeps_expiry` is for a request that does not renew its session."""
+        if self.check(login, keeps_expiry=keeps_expiry):
             return True
         if login.secrets:
             logger.info("Refused a login of user %r: its record was ended or has expired.", login.user)
@@ -128,29 +139,61 @@ class Logins:
             )
         return False
 
+    def restart_expiry(self, login: Login, idle_s: float) -> Login:
+        """Makes the records last for this long from now, even if that is shorter than before."""
+        return self._set_ttls(login, [_ttl_ms(idle_s)] * len(login.claims))
+
     def extend(self, login: Login, idle_s: float) -> Login:
         """Makes the records last for this long without a request. Sends nothing if they already do."""
         ttl_ms = _ttl_ms(idle_s)
-        if all(claim.ttl_ms >= ttl_ms for claim in login.claims if claim.secret):
-            return login
-        self.check(login, ttl_ms)
-        return Login(tuple(replace(claim, ttl_ms=max(claim.ttl_ms, ttl_ms)) for claim in login.claims))
+        return self._set_ttls(login, [ttl_ms if claim.ttl_ms < ttl_ms else None for claim in login.claims])
 
-    def start(self, admitted: Login | None, user: str, idle_s: float, agent: str | None, address: str | None) -> Login:
-        """Logs the user in, in a request that has been `admitted` with that login, or is anonymous."""
+    def _set_ttls(self, login: Login, ttls_ms: list[int | None]) -> Login:
+        claims, checks = [], []
+        for key, claim, ttl_ms in zip(self._keys(login), login.claims, ttls_ms, strict=True):
+            if ttl_ms and claim.secret:
+                checks.append(Check(key, claim.user, ttl_ms))
+                claim = replace(claim, ttl_ms=ttl_ms)
+            claims.append(claim)
+        if checks:
+            self._records.check(checks)
+        return Login(tuple(claims))
+
+    def start(
+        self,
+        admitted: Login | None,
+        user: str,
+        idle_s: float,
+        agent: str | None,
+        address: str | None,
+        *,
+        account: object = None,
+        is_authenticated: bool = False,
+        is_machine: bool = False,
+    ) -> Login:
+        """
+        Logs the user in, in a request that has been `admitted` with that login, or is anonymous. The function for the
+        limit gets `account`. `is_authenticated` says that the request has presented this user's credentials.
+        """
+        if admitted and is_authenticated and admitted.claims[0].user != user:
+            self.end(admitted)
+            admitted = None
         if admitted and (repeated := admitted.up_to(user)):
             for key in self._keys(admitted)[len(repeated.claims) :]:
                 self._records.delete(key)
-            return self.extend(repeated, idle_s)
-        # The password may not have been the new user's, so a change of the user counts as an impersonation.
+            return self.extend(repeated.confirmed() if is_authenticated else repeated, idle_s)
+        # Without the new user's credentials, a change of the user is an impersonation.
         earlier = self.extend(admitted, idle_s).claims if admitted else ()
-        claim = Claim(user, secrets.token_urlsafe(24), _ttl_ms(idle_s), 0 if earlier else time.time())
+        claim = Claim(user, secrets.token_urlsafe(24), _ttl_ms(idle_s), 0 if earlier else time.time(), is_new=True)
         login = Login((*earlier, claim))
-        limit = None if earlier else self._limit
         agent = _clean(agent)
-        value = _value(agent, _clean(address))
-        key = self._keys(login)[-1]
-        self._records.create([NewRecord(key, user, value, claim.ttl_ms, self._lifetime_ms, limit, agent)])
+        value = record_value(agent, _clean(address))
+        record = NewRecord(self._keys(login)[-1], user, value, claim.ttl_ms, self._lifetime_ms, agent=agent)
+        if not earlier and is_machine:
+            record = record._replace(state="machine")
+        elif not earlier:
+            record = record._replace(state="pending", limit=self._limit_of(account))
+        self._records.create([record])
         return login
 
     def end(self, login: Login) -> Login | None:
@@ -159,38 +202,34 @@ class Logins:
         had already ended it, so that logging out and in again does not carry a running request past a deletion.
         """
         keys = self._keys(login)
-        transitions = [self._key("t", claim.user) for claim in login.claims]
+        # No cookie has named the user of a new claim, so none can fall back to that user's transition record.
+        transitions = [self._key("t", claim.user) for claim in login.claims if not claim.is_new]
         existed = {key: self._records.delete(key) for key in dict.fromkeys([*transitions, *keys])}
         return None if all(existed[key] for key in keys) else login
 
     def devices(self, user: str, current: Login | None) -> list[Device]:
         current_key = self._keys(current)[-1] if current else None
-        return [
-            Device(
-                id=row.key.removeprefix(self._prefix),
-                name=row.label,
-                agent=_field(row, "agent"),
-                address=_field(row, "address"),
-                created_at=_time(row.created_ms),
-                last_used_at=_time(row.accessed_ms),
-                is_current=row.key == current_key,
-            )
-            for row in self._records.rows(user, self._prefix)
-        ]
+        return list_devices(self._records.rows(user, self._prefix), self._prefix, current_key)
 
     def require_recent(self, login: Login) -> None:
         if time.time() - login.claims[-1].authenticated_at > RECENT_S:
             raise ReauthenticationRequiredError("Confirm the user's password before ending devices.")
 
     def end_device(self, login: Login, device_id: str) -> bool:
-        # A shorter ID would be a prefix of other devices' keys.
+        """Ends every record that the device stands for in the list."""
         if not DEVICE_ID.fullmatch(device_id):
             return False
         if not self.check(login):
             raise NotLoggedInError("This login has ended.")
         key, transition = self._prefix + device_id, self._key("t", login.user)
         had_transition = self._records.delete(transition)
-        return had_transition if key == transition else self._records.delete_user(login.user, key) > 0
+        if key == transition:
+            return had_transition
+        for group in fold(self._records.rows(login.user, self._prefix), self._keys(login)[-1]):
+            if key in (keys := [row.key for row in group]):
+                self._records.delete_all(keys)
+                return True
+        return False
 
     def renew(self, login: Login) -> Login:
         """Moves the record to a new secret, which ends every copy of this device's cookies."""
@@ -203,21 +242,29 @@ class Logins:
     def end_others(self, renewed: Login) -> int:
         return self._records.delete_user(renewed.user, self._prefix, self._keys(renewed)[-1])
 
-    def end_all(self, user: object) -> int:
-        return self._records.delete_user(user_id(user), self._prefix)
+    def end_all(self, user: object, sparing: Login | None = None) -> int:
+        spared = sparing and sparing.up_to(user_id(user))
+        return self._records.delete_user(user_id(user), self._prefix, self._keys(spared)[-1] if spared else None)
 
-    def create_transition(self, users: Iterable[str], lifetime_s: float) -> int:
+    def create_transition(self, users: Iterable[str], lifetime_s: float, tenant: str | None = None) -> int:
         """Creates each user's transition record, and returns their number."""
         if not 1 <= lifetime_s < math.inf:
             raise LoginsError("The transition must last for a positive number of days.")
-        if self._records.has_marker(self._marker):
+        if tenant == "":
+            raise LoginsError("The tenant's name is empty. Name the tenant whose users these are.")
+        if tenant and not self.has_user_function:
+            raise LoginsError(
+                "A tenant's transition needs Holdfast's USER, a function that tells tenants' users apart."
+            )
+        marker = f"{self._marker}:{tenant}" if tenant else self._marker
+        if any(map(self._records.has_marker, {self._marker, marker})):
             raise LoginsError("The transition has already run. Running it again would revive logins that have ended.")
         lifetime_ms, count = math.ceil(lifetime_s * 1000), 0
-        records = (NewRecord(self._key("t", user), user, _value(), lifetime_ms, lifetime_ms) for user in users)
+        records = (NewRecord(self._key("t", user), user, record_value(), lifetime_ms, lifetime_ms) for user in users)
         while batch := list(islice(records, TRANSITION_BATCH)):
             self._records.create(batch)
             count += len(batch)
         if count == 0:
             raise LoginsError("There are no users, so the transition has not run.")
-        self._records.set_marker(self._marker)
+        self._records.set_marker(marker)
         return count

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from threading import RLock
 
-from ._records import Check, NewRecord, Row
+from ._records import Check, Limit, NewRecord, Row, State
+
+# A user's pending logins and machines together.
+UNCOUNTED_MAX = 100
 
 
 def _now_ms() -> float:
@@ -22,17 +25,27 @@ class _Record:
     created_ms: float
     accessed_ms: float
     ends_ms: float = math.inf
+    state: State = ""
+    limit: Limit | None = None
+    agent: str = ""
 
 
 class MemoryRecords:
     """Admits every login that it has not ended itself, so that test helpers work and a restart logs nobody out."""
 
-    def __init__(self, transition_prefix: str) -> None:
-        self._transition_prefix = transition_prefix
+    def __init__(self, prefix: str) -> None:
+        self._prefix = prefix
+        self._transition_prefix = f"{prefix}t"
         self._records: dict[str, _Record] = {}
         self._ended: set[str] = set()
         self._markers: set[str] = set()
         self._lock = RLock()
+
+    def clear(self) -> None:
+        with self._lock:
+            self._records.clear()
+            self._ended.clear()
+            self._markers.clear()
 
     def _keys(self, user: str, prefix: str) -> list[str]:
         return [
@@ -50,20 +63,46 @@ class MemoryRecords:
         record.accessed_ms = _now_ms()
         return record.user == user and record.ends_ms > _now_ms()
 
+    def _evict(self, keys: list[str], keep: int, goes_first: Callable[[_Record], bool]) -> None:
+        """Among equals, the least recently used record goes first."""
+        keys.sort(key=lambda key: (not goes_first(self._records[key]), self._records[key].accessed_ms))
+        self.delete_all(keys[: max(len(keys) - keep, 0)])
+
+    def _make_room(self, new: NewRecord) -> None:
+        uncounted = [key for key in self._keys(new.user, self._prefix) if self._records[key].state]
+        self._evict(uncounted, UNCOUNTED_MAX - 1, lambda record: record.agent == new.agent)
+
+    def _promote(self, key: str) -> None:
+        """Makes a pending login a device. The limit counts the devices and the older pending logins."""
+        record = self._records.get(key)
+        if record is None or record.state != "pending":
+            return
+        record.state = ""
+        if record.limit:
+            keys = self._keys(record.user, record.limit.prefix)
+            older = [one for one in keys[: keys.index(key)] if self._records[one].state == "pending"]
+            devices = [one for one in keys if one != key and not self._records[one].state]
+            self._evict([*older, *devices], record.limit.devices - 1, lambda one: one.state == "pending")
+
     def create(self, records: Sequence[NewRecord]) -> None:
         with self._lock:
             for new in records:
-                if new.limit:
-                    keys = self._keys(new.user, new.limit.prefix)
-                    keys.sort(key=lambda key: self._records[key].accessed_ms, reverse=True)
-                    for key in keys[new.limit.devices - 1 :]:
-                        self.delete(key)
+                if new.state:
+                    self._make_room(new)
                 now = _now_ms()
-                self._records[new.key] = _Record(new.user, new.value, now, now, now + (new.lifetime_ms or math.inf))
+                ends_ms = now + (new.lifetime_ms or math.inf)
+                self._records[new.key] = _Record(
+                    new.user, new.value, now, now, ends_ms, new.state, new.limit, new.agent
+                )
 
     def check(self, checks: Sequence[Check]) -> bool:
         with self._lock:
-            return all(self._admit(check.key, check.user) for check in checks)
+            for check in checks:
+                if not self._admit(check.key, check.user):
+                    return False
+                if check.ttl_ms is None:
+                    self._promote(check.key)
+            return True
 
     def rename(self, key: str, new_key: str, user: str) -> bool:
         with self._lock:
@@ -80,6 +119,10 @@ class MemoryRecords:
             self._ended.add(key)
             return existed
 
+    def delete_all(self, keys: Sequence[str]) -> None:
+        for key in keys:
+            self.delete(key)
+
     def delete_user(self, user: str, prefix: str, except_key: str | None = None) -> int:
         with self._lock:
             return sum(self.delete(key) for key in self._keys(user, prefix) if key != except_key)
@@ -87,7 +130,10 @@ class MemoryRecords:
     def rows(self, user: str, prefix: str) -> list[Row]:
         with self._lock:
             records = {key: self._records[key] for key in self._keys(user, prefix)}
-        rows = [Row(key, int(one.created_ms), int(one.accessed_ms), one.value, "") for key, one in records.items()]
+        rows = [
+            Row(key, int(one.created_ms), int(one.accessed_ms), one.value, "", one.state)
+            for key, one in records.items()
+        ]
         return sorted(rows, key=lambda row: row.created_ms)
 
     def has_marker(self, key: str) -> bool:

@@ -3,40 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import dataclass
-from datetime import datetime
-from typing import NamedTuple, Protocol
+from typing import Literal, NamedTuple, Protocol
 
-
-@dataclass(frozen=True)
-class Device:
-    """One of a user's logins. Browsers supply `name` and `agent`, so escape them in a page."""
-
-    id: str
-    """Identifies the device to `end_device`. It is no credential."""
-    name: str
-    """Such as "Firefox on Windows". It can be empty."""
-    agent: str
-    address: str
-    created_at: datetime
-    last_used_at: datetime
-    is_current: bool
-
-    @property
-    def is_impersonation(self) -> bool:
-        return self.id.startswith("i")
-
-    @property
-    def is_transition(self) -> bool:
-        """Whether this entry stands for all of the user's logins from before the package."""
-        return self.id.startswith("t")
+State = Literal["pending", "machine", ""]
+"""It is empty for a device, an impersonation and a transition record."""
 
 
 class Check(NamedTuple):
     key: str
     user: str
     ttl_ms: int | None
-    """None keeps the record's TTL."""
+    """None keeps the record's TTL, and counts as the return of a pending login."""
+    keeps_expiry: bool = False
 
 
 class Limit(NamedTuple):
@@ -52,6 +30,7 @@ class NewRecord(NamedTuple):
     lifetime_ms: int | None = None
     limit: Limit | None = None
     agent: str = ""
+    state: State = ""
 
 
 class Row(NamedTuple):
@@ -60,6 +39,7 @@ class Row(NamedTuple):
     accessed_ms: int
     value: str
     label: str
+    state: str
 
 
 class Records(Protocol):
@@ -71,6 +51,8 @@ class Records(Protocol):
     def rename(self, key: str, new_key: str, user: str) -> bool: ...
 
     def delete(self, key: str) -> bool: ...
+
+    def delete_all(self, keys: Sequence[str]) -> None: ...
 
     def delete_user(self, user: str, prefix: str, except_key: str | None = None) -> int: ...
 

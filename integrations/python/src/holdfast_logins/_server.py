@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, NamedTuple
 
 from redis import Redis, RedisCluster, exceptions
 from redis.backoff import ExponentialBackoff
@@ -13,10 +14,16 @@ from redis.retry import Retry
 from ._errors import ConfigurationError, ServerError
 from ._records import Check, NewRecord, Row
 
-Command = tuple[str | int, ...]
-
 # Longer than a proxy waits for a leader, so that a failover is a delay and no error.
 TIMEOUT_S = 10
+# How long checks omit KEEPTTL after a proxy has refused it, so that a page still costs one command.
+OLD_PROXY_S = 60
+
+
+class Command(NamedTuple):
+    words: tuple[str | int, ...]
+    option: str = ""
+    """A last word that proxies of 0.10.0 refuse. The command is also valid without it."""
 
 
 def connect(url: str) -> Redis:
@@ -69,14 +76,20 @@ def _text(reply: bytes | str | None) -> str:
 
 
 def _create_command(record: NewRecord) -> Command:
-    command: Command = ("SESSION.CREATE", record.key, record.user, record.value, "PX", record.ttl_ms)
+    command: tuple[str | int, ...] = ("SESSION.CREATE", record.key, record.user, record.value, "PX", record.ttl_ms)
     if record.lifetime_ms:
         command += ("LIFETIME", record.lifetime_ms)
     if record.limit:
         command += ("LIMIT", record.limit.devices, "PREFIX", record.limit.prefix)
     if record.agent:
         command += ("AGENT", record.agent)
-    return command
+    return Command(command, record.state.upper())
+
+
+def _row(reply: list[Any]) -> Row:
+    key, created_ms, accessed_ms, value, label = reply[:5]
+    state = reply[5] if len(reply) > 5 else None
+    return Row(_text(key), int(created_ms), int(accessed_ms), _text(value), _text(label), _text(state))
 
 
 class ServerRecords:
@@ -84,12 +97,24 @@ class ServerRecords:
         self._client: Any = client
         # Any node serves any key, but a cluster client refuses a command without a key, or with keys in two slots.
         self._routing = {"target_nodes": RedisCluster.RANDOM} if isinstance(client, RedisCluster) else {}
+        self._omits_keepttl_until = 0.0
 
     def _send(self, *command: str | int) -> Any:
         with _explained():
             return self._client.execute_command(*command, **self._routing)
 
     def _send_all(self, commands: Sequence[Command]) -> list[Any]:
+        try:
+            return self._send_together([(*words, option) if option else words for words, option in commands])
+        except ServerError as error:
+            options = {option for _, option in commands if option}
+            if not options or "syntax error" not in str(error):
+                raise
+        if "KEEPTTL" in options:
+            self._omits_keepttl_until = time.monotonic() + OLD_PROXY_S
+        return self._send_together([words for words, _ in commands])
+
+    def _send_together(self, commands: Sequence[tuple[str | int, ...]]) -> list[Any]:
         """Takes one round trip."""
         if len(commands) == 1:
             return [self._send(*commands[0])]
@@ -107,7 +132,13 @@ class ServerRecords:
         self._send_all([_create_command(record) for record in records])
 
     def check(self, checks: Sequence[Check]) -> bool:
-        commands = [("SESSION.CHECK", key, user, *(("PX", ttl_ms) if ttl_ms else ())) for key, user, ttl_ms in checks]
+        keepttl = "KEEPTTL" if time.monotonic() >= self._omits_keepttl_until else ""
+        commands = [
+            Command(("SESSION.CHECK", key, user, "PX", ttl_ms))
+            if ttl_ms
+            else Command(("SESSION.CHECK", key, user), keepttl if keeps_expiry else "")
+            for key, user, ttl_ms, keeps_expiry in checks
+        ]
         return all(reply == 1 for reply in self._send_all(commands))
 
     def rename(self, key: str, new_key: str, user: str) -> bool:
@@ -117,14 +148,17 @@ class ServerRecords:
         with _explained():
             return bool(self._client.delete(key))
 
+    def delete_all(self, keys: Sequence[str]) -> None:
+        self._send_all([Command(("DEL", key)) for key in keys])
+
     def delete_user(self, user: str, prefix: str, except_key: str | None = None) -> int:
         return int(
             self._send("SESSION.DELUSER", user, "PREFIX", prefix, *(("EXCEPT", except_key) if except_key else ()))
         )
 
     def rows(self, user: str, prefix: str) -> list[Row]:
-        rows = self._send("SESSION.LIST", user, "PREFIX", prefix, "WITHVALUES")
-        return [Row(_text(row[0]), int(row[1]), int(row[2]), _text(row[3]), _text(row[4])) for row in rows]
+        [rows] = self._send_all([Command(("SESSION.LIST", user, "PREFIX", prefix, "WITHVALUES"), "WITHSTATE")])
+        return [_row(row) for row in rows]
 
     def has_marker(self, key: str) -> bool:
         with _explained():

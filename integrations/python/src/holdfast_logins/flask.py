@@ -15,10 +15,10 @@ from flask.cli import AppGroup
 from flask_login.config import SESSION_KEYS
 from itsdangerous import BadData, URLSafeSerializer
 
+from ._devices import Device
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError
 from ._login import SESSION_FIELD, Login, user_id
 from ._logins import Logins, seconds
-from ._records import Device
 
 __all__ = ["HoldfastLogins"]
 

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING
 
 from asgiref.sync import sync_to_async
 
+from .._devices import Device
 from .._errors import NotLoggedInError
-from .._records import Device
 from ._session import checked_session
 from ._settings import get_logins
 
