@@ -32,6 +32,10 @@ export interface Device {
   readonly createdMs: number;
   readonly lastUsedMs: number;
   readonly isCurrent: boolean;
+  readonly isPending: boolean;
+  readonly isMachine: boolean;
+  /** How many records the row stands for. */
+  readonly count: number;
 }
 
 interface Page {
@@ -65,12 +69,8 @@ export class App extends Program {
   readonly #env: NodeJS.ProcessEnv;
 
   /** Does not wait for the application, which may refuse its settings. */
-  static async spawn(
-    framework: Framework,
-    workspace: Workspace,
-    given: Omit<Settings, 'PORT' | 'SHARED'>,
-  ): Promise<App> {
-    const settings = { ...given, PORT: `${await freePort()}`, SHARED: workspace.shared };
+  static async spawn(framework: Framework, workspace: Workspace, given: Omit<Settings, 'PORT'>): Promise<App> {
+    const settings = { ...given, PORT: `${await freePort()}` };
     const directory = await mkdtemp(join(workspace.shared, 'instance-'));
     for (const [file, blocks] of Object.entries(framework.files)) {
       await mkdir(dirname(join(directory, file)), { recursive: true });
@@ -128,6 +128,10 @@ export class App extends Program {
     return this.#json(browser, 'list');
   }
 
+  listOf({ id }: Account): Promise<Device[]> {
+    return this.#json(new Browser(), `list-of/${id}`);
+  }
+
   async register(firstName = 'ann'): Promise<Account> {
     const name = `${firstName}-${crypto.randomUUID().slice(0, 13)}`;
     const { id } = await this.#json<{ id: unknown }>(new Browser(), `register/${name}`);
@@ -136,6 +140,12 @@ export class App extends Program {
 
   async logIn({ name }: Account, query: Query = {}, browser = new Browser()): Promise<Browser> {
     await this.call(browser, `login/${name}`, { password: PASSWORD, ...query });
+    return browser;
+  }
+
+  /** Logs in and comes back, as a person's browser does. */
+  async addDevice(account: Account, query: Query = {}, browser = new Browser()): Promise<Browser> {
+    assert.equal(await this.user(await this.logIn(account, query, browser)), account.name, 'a login failed');
     return browser;
   }
 

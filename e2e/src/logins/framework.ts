@@ -13,6 +13,12 @@ export const rules = [
   'rule-9',
   'rule-10',
   'rule-11',
+  'rule-12',
+  'rule-13',
+  'rule-14',
+  'rule-15',
+  'rule-16',
+  'rule-17',
 ] as const;
 
 export type CaseName =
@@ -30,6 +36,11 @@ export type CaseName =
   | 'odd-user'
   | 'round-trips'
   | 'page'
+  | 'page-details'
+  | 'list-of-user'
+  | 'machine'
+  | 'script'
+  | 'previous-release'
   | 'transition'
   | 'wrong-url'
   | 'wrong-token'
@@ -41,6 +52,16 @@ export type CaseName =
   | 'failed-command'
   | 'lost-quorum'
   | 'proxy-restart';
+
+/** The cases of rules 12 to 17, and of the lists and pages that go with them. */
+export const casesOfLaterRules: readonly CaseName[] = [
+  ...rules.slice(11),
+  'page-details',
+  'list-of-user',
+  'machine',
+  'script',
+  'previous-release',
+];
 
 /** Where the application gets the package: from a folder, from a file built from that folder, or from a git URL. */
 export type Origin = 'path' | 'file' | 'git';
@@ -60,7 +81,8 @@ export interface Workspace {
 
 /** The variables of the README. */
 export type Settings = Readonly<
-  Record<'PORT' | 'SHARED' | 'SESSIONS_URL' | 'LOGINS_URL' | 'PREFIX' | 'LIMIT' | 'MAX_AGE_S' | 'PRODUCTION', string>
+  Record<'PORT' | 'SHARED' | 'SESSIONS_URL' | 'LOGINS_URL' | 'PREFIX' | 'LIMIT' | 'MAX_AGE_S' | 'PRODUCTION', string> &
+    Partial<Record<'TENANT' | 'PREVIOUS', string>>
 >;
 
 export interface Instance {

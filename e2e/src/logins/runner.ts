@@ -43,7 +43,11 @@ export async function runCases(framework: Framework, run: Run): Promise<{ result
   const { servers, names, rounds, origin = 'path', removal, report } = run;
   if (framework.policy) await servers.store.cluster.run('policy', 'set', ...framework.policy);
   await using directory = await temporaryDirectory();
-  await using site = new Site(framework, await prepareWorkspace(framework, directory.path, origin, removal), servers);
+  await using site = new Site(
+    framework,
+    await prepareWorkspace(framework, directory.path, origin, { removal }),
+    servers,
+  );
   // A broken application fails here, so that it is not taken for one that notices a removal.
   const [first] = await site.pair();
   await first

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
+import { mkdtemp } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { type Account, App } from './app.ts';
 import type { Browser } from './browser.ts';
 import type { Framework, Settings, Workspace } from './framework.ts';
 import type { Servers, Urls } from './servers.ts';
 import type { Watch } from './tap.ts';
+import { prepareWorkspace } from './workspace.ts';
 
 export const DEVICES_MAX = 2;
 export const MAX_AGE_S = 1_800;
@@ -17,6 +20,8 @@ const userPositions: Readonly<Record<string, number>> = {
   'SESSION.LIST': 1,
   'SESSION.DELUSER': 1,
 };
+
+type Change = (urls: Urls) => Partial<Settings>;
 
 /** The instances of one application, each of which starts when a case first asks for it. */
 export class Site implements AsyncDisposable {
@@ -60,13 +65,25 @@ export class Site implements AsyncDisposable {
   }
 
   /** An instance that the caller waits for, and ends. */
-  async spawn(change: (urls: Urls) => Partial<Settings>, proxy = 0): Promise<App> {
+  async spawn(change: Change, proxy = 0, workspace = this.#workspace): Promise<App> {
     const urls = (await this.servers.urls(this.framework.isCluster === true))[proxy] ?? assert.fail();
-    const plain = { SESSIONS_URL: urls.sessions, LOGINS_URL: urls.logins, PREFIX: this.prefix };
+    const plain = {
+      SHARED: this.#workspace.shared,
+      SESSIONS_URL: urls.sessions,
+      LOGINS_URL: urls.logins,
+      PREFIX: this.prefix,
+    };
     const settings = { ...plain, LIMIT: '', MAX_AGE_S: '', PRODUCTION: '', ...change(urls) };
-    const app = await App.spawn(this.framework, this.#workspace, settings);
+    const app = await App.spawn(this.framework, workspace, settings);
     this.apps.push(app);
     return app;
+  }
+
+  /** Installs another release's package. Resolves to a function like `spawn`, for the same application with that package. */
+  async withPackageOf(release: string): Promise<(change: Change) => Promise<App>> {
+    const directory = await mkdtemp(join(this.#workspace.shared, '../release-'));
+    const workspace = await prepareWorkspace(this.framework, directory, 'path', { release });
+    return (change) => this.spawn((urls) => ({ PREVIOUS: '1', ...change(urls) }), 0, workspace);
   }
 
   /** The keys of the account's records, oldest first. */
@@ -132,7 +149,7 @@ export class Site implements AsyncDisposable {
     await Promise.all(this.apps.map((app) => app.kill()));
   }
 
-  #once(name: string, proxy: number, change: (urls: Urls) => Partial<Settings>): Promise<App> {
+  #once(name: string, proxy: number, change: Change): Promise<App> {
     const app = this.#started.get(name) ?? this.spawn(change, proxy).then((spawned) => spawned.listening());
     this.#started.set(name, app);
     return app;

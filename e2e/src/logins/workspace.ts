@@ -23,16 +23,20 @@ export async function editedFiles(folder: string, { what, edits }: Removal): Pro
   return files;
 }
 
-/** @param directory is empty */
+/**
+ * @param directory is empty
+ * @param release the directory of another release, whose package replaces the clone's
+ */
 export async function prepareWorkspace(
   framework: Framework,
   directory: string,
   origin: Origin,
-  removal?: Removal,
+  { removal, release }: { readonly removal?: Removal | undefined; readonly release?: string } = {},
 ): Promise<Workspace> {
   const [shared, source] = [join(directory, 'shared'), join(directory, framework.source)];
   await mkdir(shared);
-  await cp(inClone(framework.source), source, { recursive: true, filter: (path) => !generated.test(basename(path)) });
+  const folder = release === undefined ? inClone(framework.source) : join(release, framework.source);
+  await cp(folder, source, { recursive: true, filter: (path) => !generated.test(basename(path)) });
   for (const [file, code] of removal ? await editedFiles(source, removal) : [])
     await writeFile(join(source, file), code);
   const env = { ...process.env, PATH, SHARED: shared, ...framework.env };

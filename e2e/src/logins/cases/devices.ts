@@ -99,8 +99,8 @@ export async function twoFactors(site: Site): Promise<void> {
 export async function deviceLimit(site: Site): Promise<void> {
   const app = await site.limited();
   const ann = await app.register();
-  const laptop = await app.logIn(ann, remembered);
-  const abandoned = await app.logIn(ann, remembered);
+  const laptop = await app.addDevice(ann, remembered);
+  const abandoned = await app.addDevice(ann, remembered);
   // Nodes record accesses in batches.
   await until(
     "the laptop's use is recorded",
@@ -112,7 +112,7 @@ export async function deviceLimit(site: Site): Promise<void> {
     60_000,
     250,
   );
-  const phone = await app.logIn(ann);
+  const phone = await app.addDevice(ann);
   const users = (...browsers: Browser[]) => Promise.all(browsers.map((browser) => app.user(browser)));
   assert.deepEqual(await users(laptop, phone), [ann.name, ann.name], 'a device in use was evicted');
   assert.deepEqual(
@@ -122,6 +122,8 @@ export async function deviceLimit(site: Site): Promise<void> {
   );
 
   const racing = await Promise.all(Array.from({ length: 6 }, () => app.logIn(ann, remembered)));
+  // A login counts from its first return, which may itself be admitted.
+  await users(...racing);
   assert.equal(
     (await users(laptop, phone, ...racing)).filter(Boolean).length,
     DEVICES_MAX,

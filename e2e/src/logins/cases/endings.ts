@@ -111,7 +111,7 @@ export async function impersonation(site: Site): Promise<void> {
     await site.assertOut(thief, `a running /${route} outlived the administrator's deletion`);
   }
 
-  const devices = [await limited.logIn(ann), await limited.logIn(ann)];
+  const devices = [await limited.addDevice(ann), await limited.addDevice(ann)];
   await impersonate(limited);
   for (const device of devices) assert.equal(await limited.user(device), ann.name, 'an impersonation evicted a device');
 }

@@ -1,9 +1,12 @@
 import type { CaseName, Framework } from '../framework.ts';
 import type { Site } from '../site.ts';
+import * as accounts from './accounts.ts';
 import * as devices from './devices.ts';
 import * as endings from './endings.ts';
 import * as outages from './outages.ts';
-import { pageOfDevices } from './page.ts';
+import { detailsOfPage, pageOfDevices } from './page.ts';
+import * as pending from './pending.ts';
+import { previousRelease } from './previous-release.ts';
 import * as rules from './rules.ts';
 import * as settings from './settings.ts';
 import { control, thief } from './thief.ts';
@@ -32,6 +35,17 @@ const cases: Readonly<Record<CaseName, Case>> = {
   'rule-9': { run: rules.failuresHaveNoUser, needs: 'tap' },
   'rule-10': { run: rules.oddHeaders },
   'rule-11': { run: rules.oldLoginsAreRefused },
+  'rule-12': { run: rules.loadedSessionsAreChecked },
+  'rule-13': { run: pending.pendingLogins },
+  'rule-14': { run: accounts.authenticatedChanges },
+  'rule-15': { run: accounts.tenants },
+  'rule-16': { run: accounts.endedAccounts },
+  'rule-17': { run: rules.responsesWait },
+  machine: { run: pending.machines },
+  'list-of-user': { run: accounts.anotherUsersDevices },
+  'page-details': { run: detailsOfPage, isSlow: true, needs: 'chromium' },
+  script: { run: pending.busyScript, isSlow: true, needs: 'chromium' },
+  'previous-release': { run: previousRelease, isSlow: true, needs: 'tap' },
   'odd-user': { run: rules.oddUser },
   'two-applications': { run: devices.twoApplications },
   devices: { run: devices.listOfDevices },

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { until } from '../../../../test-kit/src/waiting.ts';
 import { PASSWORD, remembered, summaryOf } from '../app.ts';
-import { Browser, type Reply } from '../browser.ts';
+import { Browser, lifetimeMsOf, type Reply } from '../browser.ts';
 import type { Site } from '../site.ts';
 
 const LOG_TIMEOUT_MS = 20_000;
@@ -189,6 +189,46 @@ export async function oldLoginsAreRefused(site: Site): Promise<void> {
   assert.equal(await old.user(phone), ann.name, 'the application fails without the package');
   await site.assertOut([site.restarted(phone) ?? phone, phone], 'a login from before the package was adopted');
   assert.deepEqual(await site.keys(ann), []);
+}
+
+export async function loadedSessionsAreChecked(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const phone = await first.addDevice(ann, remembered);
+  const userOutside = async (): Promise<unknown> => {
+    const { status, body } = await second.send(phone.copy(), 'outside');
+    return status === 200 ? JSON.parse(body).user : null;
+  };
+  assert.equal(await userOutside(), ann.name, 'a login does not reach code outside the middleware');
+  if (!site.framework.isCluster) {
+    using _ = site.fail('SESSION.CHECK', ann);
+    assert.equal(await userOutside(), null, 'a failed check admitted a login outside the middleware');
+  }
+  assert.equal(await userOutside(), ann.name, 'a failed check outside the middleware logged the user out');
+  const laptop = await first.addDevice(ann);
+  await site.deleteUser(ann);
+  assert.equal(await userOutside(), null, 'a login outlived its deletion outside the middleware');
+
+  // A shared cache would give a public page's cookie to other visitors.
+  const getsSession = async (browser: Browser): Promise<boolean> => {
+    const isSession = (cookie: string) => cookie.startsWith(`${site.framework.cookies.session}=`);
+    const cookie = (await first.call(browser, '')).cookies.findLast(isSession);
+    return cookie !== undefined && !(lifetimeMsOf(cookie) <= 0);
+  };
+  if (!(await getsSession(new Browser()))) assert.ok(!(await getsSession(laptop)), 'a refusal issued a session cookie');
+}
+
+export async function responsesWait(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const ann = await first.register();
+  const [phone, laptop] = [new Browser(), new Browser()];
+  await first.call(phone, `streamed/${ann.name}`);
+  await site.assertIn(phone, ann, 'a login with a streamed response failed');
+  assert.equal((await site.keys(ann)).length, 1);
+  if (site.framework.isCluster) return;
+  using _ = site.fail('SESSION.CREATE', ann);
+  assertError(await first.send(laptop, `streamed/${ann.name}`), 'a streamed login without a record');
+  await site.assertOut(laptop, 'a streamed login without a record succeeded');
 }
 
 export function assertError(reply: Reply, what: string): void {
