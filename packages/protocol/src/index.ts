@@ -27,6 +27,7 @@ export * from './id-map.ts';
 export * from './keys/glob-elements.ts';
 export * from './keys/key-ids.ts';
 export * from './keys/key-pattern.ts';
+export * from './keys/login-records.ts';
 export * from './limits/limits.ts';
 export * from './load-shedder.ts';
 export * from './machine-versions.ts';

@@ -1,8 +1,7 @@
-/** A login record names its device in a tag, because lists and the history of ended sessions carry tags, but no values. */
-import { limits } from '@holdfast/protocol';
+/** Turns a label or a User-Agent header into the tag that names a login record's device. */
+import { DEVICE_TAG, limits } from '@holdfast/protocol';
 import Bowser from 'bowser';
 
-const DEVICE_TAG = 'device:';
 /** Bounds the time that parsing a header takes. Browsers send about half as much. */
 const AGENT_BYTES_MAX = 256;
 
@@ -11,10 +10,6 @@ export function deviceTags(label: Buffer): string[] {
   const text = printable(label.subarray(0, AGENT_BYTES_MAX));
   const { read } = new TextEncoder().encodeInto(text, new Uint8Array(limits.tagBytesMax - DEVICE_TAG.length));
   return read === 0 ? [] : [DEVICE_TAG + text.slice(0, read)];
-}
-
-export function deviceIn(tags: readonly string[]): string | undefined {
-  return tags.find((tag) => tag.startsWith(DEVICE_TAG))?.slice(DEVICE_TAG.length);
 }
 
 /** Names the browser and the system of a User-Agent header. The header of another program is its own label. */

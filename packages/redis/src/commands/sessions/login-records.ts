@@ -8,6 +8,10 @@ import {
   checkCommand,
   isRequestError,
   limits,
+  loginKeyOf,
+  loginStateOf,
+  MACHINE_TAG,
+  PENDING_TAG,
   type RequestOf,
   type SessionMetadata,
   storeCommand,
@@ -21,6 +25,15 @@ import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { integerIn } from '../numbers-in-text.ts';
 import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from './arguments.ts';
 import { deviceTags, labelOfAgent } from './device-tags.ts';
+import {
+  applyLimit,
+  boundNonDevices,
+  evictionsPerWrite,
+  promote,
+  recordsOf,
+  stateOf,
+  surplusAmong,
+} from './login-limits.ts';
 
 /** A check restarts the TTL once that moves the expiry by this share of the TTL, or by `slideMs`. */
 const SLIDE_SHARE = 0.01;
@@ -29,39 +42,48 @@ const slideMs = new Threshold('redis.loginSlideMs', 300_000, [1, 50]);
 const evictionAttempts = new Threshold('redis.loginEvictionAttempts', 4, [1, 2]);
 
 type Options = ReadonlyMap<string, Buffer>;
-type Store = RequestOf<'store'>;
+type Store = RequestOf<'store'> & { readonly user: string };
+
+const createOptions = { PX: 1, LIFETIME: 1, LIMIT: 1, PREFIX: 1, DEVICE: 1, AGENT: 1, PENDING: 0, MACHINE: 0 };
+const noOptions: Options = new Map();
 
 export async function create(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const { requester } = database;
   const store = storeIn(database, args);
+  const { id, user } = store;
   for (let attempt = 1; ; attempt += 1) {
     try {
       await storeWithinLimit(requester, store, evictionAttempts.isReachedBy(attempt));
-      return ok;
+      break;
     } catch (error) {
       if (!isRequestError(error) || !['USER_LIMIT', 'CONFLICT'].includes(error.code)) failWithHint(error);
       if (error.code === 'USER_LIMIT') continue;
       // A library that sends the command again finds its own record.
-      if ((await metadataOf(requester, store.id))?.user === store.user) return ok;
+      if ((await metadataOf(requester, id))?.user === user) return ok;
       throw new ReplyError('ERR the key exists without this user, and nothing was written: use a new key');
     }
   }
+  // The login is recorded, and the next one tries again.
+  if (loginStateOf(id, store.tags) !== undefined) await boundNonDevices(requester, id, user).catch(ignoreFailure);
+  return ok;
 }
 
 function storeIn(database: Database, args: readonly Buffer[]): Store {
   const id = idIn(args[1], database, 'session.create');
   const user = userIn(args[2]);
-  const options = optionsIn(args, 4, { PX: 1, LIFETIME: 1, LIMIT: 1, PREFIX: 1, DEVICE: 1, AGENT: 1 });
+  const options = optionsIn(args, 4, createOptions);
   if (!options.has('PX')) throw new ReplyError(`${SYNTAX_ERROR}: a login record needs a TTL, so add PX`);
   const [device, agent] = [options.get('DEVICE'), options.get('AGENT')];
   if (device && agent) throw new ReplyError(`${SYNTAX_ERROR}: give either DEVICE or AGENT`);
   const label = agent ? labelOfAgent(agent) : device;
+  const limit = limitIn(options, id, database.number);
+  const stateTags = stateTagsIn(options, id, limit);
   const store = storeCommand(id, encodeText(args[3] as Buffer), {
     user,
     ttlMs: durationIn(options, 'PX'),
     lifetimeMs: durationIn(options, 'LIFETIME'),
-    userLimit: limitIn(options, id, database.number),
-    tags: label && deviceTags(label),
+    userLimit: stateTags.length === 0 ? limit : undefined,
+    tags: [...(label ? deviceTags(label) : []), ...stateTags],
     ifAbsent: true,
   });
   try {
@@ -70,7 +92,21 @@ function storeIn(database: Database, args: readonly Buffer[]): Store {
   } catch (error) {
     failWithHint(error);
   }
-  return store;
+  return { ...store, user };
+}
+
+/** A pending record carries its limit, so that any check can apply it. The limit's prefix follows from the key. */
+function stateTagsIn(options: Options, id: string, limit: UserLimit | undefined): string[] {
+  const [isPending, isMachine] = [options.has('PENDING'), options.has('MACHINE')];
+  if (!isPending && !isMachine) return [];
+  if (isPending && isMachine) throw new ReplyError('ERR give either PENDING or MACHINE');
+  if (isMachine && limit) throw new ReplyError("ERR a machine's login is outside the limit: omit LIMIT and PREFIX");
+  const key = loginKeyOf(id);
+  if (key?.kind !== 'device')
+    throw new ReplyError('ERR PENDING and MACHINE need a key that ends in login:d and 31 lowercase hexadecimal digits');
+  if (limit && limit.prefix !== key.kindPrefix)
+    throw new ReplyError('ERR with PENDING, the PREFIX must be the key without its last 31 digits');
+  return [isMachine ? MACHINE_TAG : PENDING_TAG + (limit?.sessions ?? '')];
 }
 
 /** The state machine counts a user's keys in all databases, so a limit needs a prefix. */
@@ -91,44 +127,53 @@ function limitIn(options: Options, id: string, database: number): UserLimit | un
  * @param isLastAttempt the limit evicts instead of refusing, so that a login always succeeds
  */
 async function storeWithinLimit(requester: Requester, store: Store, isLastAttempt: boolean): Promise<void> {
-  const { userLimit: limit } = store;
-  const ids = await idsToEvict(requester, store).catch(failAsRead);
-  const userLimit = limit && !isLastAttempt ? ({ ...limit, whenFull: 'reject' } as const) : limit;
-  const deletions = ids.length === 0 ? [] : [{ type: 'delete', ids } as const];
+  const { id, user, userLimit: limit } = store;
+  const ids = limit && (await idsToEvict(requester, store, limit).catch(failAsRead));
+  const whenFull = isLastAttempt ? 'drop-oldest' : 'reject';
+  const userLimit = limit && ids ? ({ ...limit, whenFull } as const) : null;
+  const deletions = ids?.length ? [{ type: 'delete', ids } as const] : [];
   await requester.execute({ type: 'txn', guards: [], thenDo: [...deletions, { ...store, userLimit }], elseDo: [] });
+  if (ids === undefined) await applyLimit(requester, id, user, limit).catch(failAfterCreation);
 }
 
-async function idsToEvict(requester: Requester, { id: own, user, userLimit }: Store): Promise<string[]> {
-  if (user === null || userLimit === null) return [];
-  const ids: string[] = [];
-  for await (const { id } of requester.listAll({ user, prefix: userLimit.prefix ?? '' })) {
-    if (id !== own) ids.push(id);
-    // The state machine refuses a limit for so many sessions, and names the remedy.
-    if (ids.length > limits.sessionsPerUserMax) return [];
-  }
-  if (ids.length < userLimit.sessions) return [];
-  // Unlike a list, the metadata includes the accesses that the node has not replicated yet.
-  const used = await Promise.all(
-    ids.map(async (id) => ({ id, atMs: (await requester.meta(id))?.lastAccessedAt ?? 0 })),
-  );
-  const surplus = Math.min(ids.length + 1 - userLimit.sessions, limits.txnOperationsMax - 1);
-  return used
-    .sort((left, right) => left.atMs - right.atMs)
-    .slice(0, surplus)
-    .map(({ id }) => id);
+/** Undefined if one transaction cannot apply the limit: it would count a machine's record, or there are too many records. */
+async function idsToEvict(requester: Requester, { id, user }: Store, limit: UserLimit): Promise<string[] | undefined> {
+  const records = await recordsOf(requester, user, limit.prefix ?? '', limits.sessionsPerUserMax);
+  const others = records.filter((record) => record.id !== id);
+  const isTooMany =
+    records.length > limits.sessionsPerUserMax || evictionsPerWrite.isExceededBy(others.length + 1 - limit.sessions);
+  if (isTooMany || others.some((record) => stateOf(record) === 'machine')) return undefined;
+  return surplusAmong(requester, others, limit);
+}
+
+function failAfterCreation(error: unknown): never {
+  if (!isRequestError(error)) throw error;
+  throw new ReplyError(`ERR the record was created, but its LIMIT may not hold until the next login: ${error.message}`);
+}
+
+function ignoreFailure(error: unknown): void {
+  if (!isRequestError(error)) throw error;
 }
 
 export async function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const { requester } = database;
   const id = idIn(args[1], database, 'session.check');
   const user = userIn(args[2]);
-  const ttlMs = args.length === 3 ? null : (durationIn(optionsIn(args, 3, { PX: 1 }), 'PX') ?? null);
+  const options = args.length === 3 ? noOptions : optionsIn(args, 3, { PX: 1, KEEPTTL: 0 });
+  if (options.size > 1) throw new ReplyError('ERR give either PX or KEEPTTL');
+  const [ttlMs, keepsTtl] = [durationIn(options, 'PX') ?? null, options.has('KEEPTTL')];
+  // The query counts the access only if no touch is due, and a live record's expiry never moves by its whole TTL.
+  const skipBelow = keepsTtl ? 1 : SLIDE_SHARE;
   const found = await requester
-    .request<{ isDue: boolean; metadata: SessionMetadata }>({ type: 'touch-due', id, ttlMs, skipBelow: SLIDE_SHARE })
+    .request<{ isDue: boolean; metadata: SessionMetadata }>({ type: 'touch-due', id, ttlMs, skipBelow })
     .catch((error: unknown) => (isRequestError(error) && error.code === 'NOT_FOUND' ? undefined : failAsRead(error)));
   if (found?.metadata.user !== user) return 0;
-  if (!found.isDue && !slideMs.isReachedBy(slideOf(found.metadata))) return 1;
-  // The login was valid when it was read, and the next check tries again.
+  // If one of these writes fails, the login was valid when it was read, and the next check tries again.
+  const { tags } = found.metadata;
+  // A check with PX may come from the request that logged in, so it does not show that the login has come back.
+  if (ttlMs === null && loginStateOf(id, tags) === 'pending')
+    return Number((await promote(requester, id, user, tags).catch(ignoreFailure)) ?? true);
+  if (keepsTtl || (!found.isDue && !slideMs.isReachedBy(slideOf(found.metadata)))) return 1;
   await requester.execute({ type: 'touch', id, ttlMs }).catch(() => {});
   return 1;
 }

@@ -1,5 +1,14 @@
 /** The commands that tie existing keys to users, and list and delete a user's keys. */
-import { type Answers, isInScope, limits, type RequestOf, type Scope, type UserLimit } from '@holdfast/protocol';
+import {
+  type Answers,
+  deviceIn,
+  isInScope,
+  limits,
+  loginStateOf,
+  type RequestOf,
+  type Scope,
+  type UserLimit,
+} from '@holdfast/protocol';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import { idOf, keyOf, prefixOf } from '../../values/ids.ts';
 import { textIn as bytesIn } from '../../values/text-value.ts';
@@ -8,7 +17,6 @@ import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { failAfter } from '../many-keys.ts';
 import { requireKeys } from '../permissions.ts';
 import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from './arguments.ts';
-import { deviceIn } from './device-tags.ts';
 
 /** Bound the reply of SESSION.LIST. */
 const LISTED_MAX = 100_000;
@@ -62,7 +70,7 @@ function scopeIn(options: ReadonlyMap<string, Buffer>, { requester, number: db }
 
 export async function list(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const user = textIn(args[1], 'user');
-  const options = optionsIn(args, 2, { PREFIX: 1, WITHVALUES: 0 });
+  const options = optionsIn(args, 2, { PREFIX: 1, WITHVALUES: 0, WITHSTATE: 0 });
   const scope = scopeIn(options, database, 'session.list');
   const withData = options.has('WITHVALUES');
   const rows: Row[] = [];
@@ -75,6 +83,7 @@ export async function list(database: Database, args: readonly Buffer[]): Promise
       const key = isInScope(scope, id) ? keyOf(scope.db, id) : undefined;
       if (key === undefined) continue;
       const details = withData ? [data && bytesIn(data), deviceIn(metadata.tags)] : [];
+      if (options.has('WITHSTATE')) details.push(loginStateOf(id, metadata.tags));
       rows.push([key, metadata.createdAt, metadata.lastAccessedAt, ...details.map(bulkOf)]);
       valueBytes += data?.length ?? 0;
     }

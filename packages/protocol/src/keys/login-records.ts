@@ -1,0 +1,60 @@
+/**
+ * The keys and tags of login records, which the frameworks' packages keep for each login. Lists and the history of ended
+ * sessions carry tags, but no values, so a record has its device and its state in tags.
+ *
+ * The dashboard's script includes this file, so it imports nothing.
+ */
+
+/** The device's label follows. */
+export const DEVICE_TAG = 'device:';
+/** The user's limit follows, if there is one. */
+export const PENDING_TAG = 'pending:';
+export const MACHINE_TAG = 'machine';
+
+const recordKinds = { d: 'device', i: 'impersonation', t: 'transition' } as const;
+const pendingTagPattern = /^pending:([1-9]\d{0,3})?$/;
+
+/** The parts of a login record's ID or key. */
+export interface LoginKey {
+  readonly kind: (typeof recordKinds)[keyof typeof recordKinds];
+  /** The application's prefix. In an ID, it includes the database. */
+  readonly applicationPrefix: string;
+  /** The start that all of the application's login records share. */
+  readonly recordsPrefix: string;
+  /** The start that the application's records of this kind share. */
+  readonly kindPrefix: string;
+}
+
+/** `pending`: the login has not come back yet. `machine`: it never counts as a device. */
+export type LoginState = 'pending' | 'machine';
+
+/** Undefined if this is not the ID or key of a login record. */
+export function loginKeyOf(id: string): LoginKey | undefined {
+  const [, applicationPrefix, letter] = /^(.*)login:([dit])[0-9a-f]{31}$/s.exec(id) ?? [];
+  if (applicationPrefix === undefined) return undefined;
+  const recordsPrefix = `${applicationPrefix}login:`;
+  const kind = recordKinds[letter as keyof typeof recordKinds];
+  return { kind, applicationPrefix, recordsPrefix, kindPrefix: recordsPrefix + letter };
+}
+
+/** The label of a session's device. */
+export function deviceIn(tags: readonly string[]): string | undefined {
+  return tags.find((tag) => tag.startsWith(DEVICE_TAG))?.slice(DEVICE_TAG.length);
+}
+
+/** Undefined for a device, and for any other key, whose tags are its application's own. */
+export function loginStateOf(id: string, tags: readonly string[]): LoginState | undefined {
+  const tag = tags.find(isStateTag);
+  if (tag === undefined || loginKeyOf(id)?.kind !== 'device') return undefined;
+  return tag === MACHINE_TAG ? 'machine' : 'pending';
+}
+
+export function isStateTag(tag: string): boolean {
+  return tag === MACHINE_TAG || pendingTagPattern.test(tag);
+}
+
+/** The limit that applies when a pending login comes back. */
+export function pendingLimitIn(tags: readonly string[]): number | undefined {
+  const limit = tags.map((tag) => pendingTagPattern.exec(tag)?.[1]).find((digits) => digits !== undefined);
+  return limit === undefined ? undefined : Number(limit);
+}

@@ -1,0 +1,195 @@
+/**
+ * Applies a user's limits on behalf of a login record that exists already: the limit on devices, and the bound on pending
+ * and machine records.
+ *
+ * This needs no lock. A record counts the older pending records too, so of two logins that return at once, the younger
+ * always sees the older. Each eviction requires that the evicting record is unchanged, so one of them always stays.
+ */
+import { Threshold } from '@holdfast/base';
+import type { Requester } from '@holdfast/frontend';
+import {
+  type Answers,
+  deviceIn,
+  type Guard,
+  isStateTag,
+  type ListItem,
+  limits,
+  loginKeyOf,
+  loginStateOf,
+  pendingLimitIn,
+  type RequestOf,
+  type SessionMetadata,
+  storeCommand,
+  type UserLimit,
+} from '@holdfast/protocol';
+
+/** A user's pending and machine records under one prefix. One transaction can evict that many. */
+const nonDevicesMax = new Threshold('redis.loginNonDevicesMax', 100, [1, 3]);
+/** A transaction also stores the evicting record. */
+export const evictionsPerWrite = new Threshold('redis.loginEvictionsPerWrite', limits.txnOperationsMax - 1, [1, 2]);
+/** An attempt fails only if another request has changed the user's records meanwhile. */
+const limitAttempts = new Threshold('redis.loginLimitAttempts', 32, [1, 4]);
+/** How many records' last accesses are read at once. */
+const LOOKUPS_AT_ONCE = 500;
+
+type Store = RequestOf<'store'>;
+
+/** The record on whose behalf others are evicted. */
+interface Own {
+  readonly id: string;
+  readonly user: string;
+  readonly data: Uint8Array;
+  readonly metadata: SessionMetadata;
+}
+
+export const stateOf = ({ id, metadata }: Pick<ListItem, 'id' | 'metadata'>) => loginStateOf(id, metadata.tags);
+
+/** Makes a pending record a device, and applies its limit. Resolves to false if the record is gone. */
+export function promote(requester: Requester, id: string, user: string, tags: readonly string[]): Promise<boolean> {
+  const [sessions, prefix] = [pendingLimitIn(tags), loginKeyOf(id)?.kindPrefix ?? id];
+  const limit = sessions === undefined ? null : ({ sessions, prefix, whenFull: 'drop-oldest' } as const);
+  return applyLimit(requester, id, user, limit, (own) => stateOf(own) === 'pending');
+}
+
+/**
+ * Makes a record a device, and evicts the records that exceed the limit. Resolves to false if the record is gone.
+ * @param isNeeded false if another request has done this meanwhile
+ */
+export async function applyLimit(
+  requester: Requester,
+  id: string,
+  user: string,
+  limit: UserLimit | null,
+  isNeeded: (own: Own) => boolean = () => true,
+): Promise<boolean> {
+  for (let failures = 0; !limitAttempts.isReachedBy(failures); ) {
+    const own = await readOwn(requester, id, user);
+    if (own === undefined || !isNeeded(own)) return own !== undefined;
+    const ids = limit === null ? [] : await surplusOf(requester, own, limit);
+    if (evictionsPerWrite.isExceededBy(ids.length)) {
+      if (!(await evictInBatches(requester, own, ids))) failures += 1;
+      continue;
+    }
+    // A listed record that is gone may have been renamed, and then it still counts.
+    const guards = ids.map((other): Guard => ({ type: 'exists', id: other }));
+    if ((await evict(requester, own.metadata.revision, asDevice(own), ids, guards)).succeeded) return true;
+    failures += 1;
+  }
+  return (await readOwn(requester, id, user)) !== undefined;
+}
+
+/**
+ * Evicts the pending and machine records for which a new one leaves no room. Those with its label go first, so that a
+ * script displaces its own logins, and not a browser's.
+ */
+export async function boundNonDevices(requester: Requester, id: string, user: string): Promise<void> {
+  const records = await recordsOf(requester, user, loginKeyOf(id)?.kindPrefix ?? id);
+  const { createdAt, tags } = records.find((record) => record.id === id)?.metadata ?? { createdAt: 0, tags: [] };
+  const older = records.filter((other) => other.id !== id && stateOf(other) && other.metadata.createdAt <= createdAt);
+  if (!nonDevicesMax.isReachedBy(older.length)) return;
+  const hasSameLabel = ({ metadata }: ListItem): boolean => deviceIn(metadata.tags) === deviceIn(tags);
+  const ids = await firstToEvict(requester, older, older.length + 1 - nonDevicesMax.value, hasSameLabel);
+  const own = await readOwn(requester, id, user);
+  if (own !== undefined) await evictInBatches(requester, own, ids);
+}
+
+/** The records that must go, so that the limit has room for one more device. Pending ones go first. */
+export function surplusAmong(requester: Requester, counted: readonly ListItem[], limit: UserLimit): Promise<string[]> {
+  return firstToEvict(requester, counted, counted.length + 1 - limit.sessions, (one) => stateOf(one) === 'pending');
+}
+
+/** @param countMax the list ends with the page that exceeds it */
+export async function recordsOf(
+  requester: Requester,
+  user: string,
+  prefix: string,
+  countMax = Number.POSITIVE_INFINITY,
+): Promise<ListItem[]> {
+  const records: ListItem[] = [];
+  const limit = Math.min(limits.listLimitMax, countMax + 1);
+  let cursor: string | null = null;
+  do {
+    const page: Answers['list'] = await requester.list({ user, prefix }, { limit, cursor });
+    records.push(...page.items);
+    cursor = page.cursor;
+  } while (cursor !== null && records.length <= countMax);
+  return records;
+}
+
+async function surplusOf(requester: Requester, own: Own, limit: UserLimit): Promise<string[]> {
+  const counted = (await recordsOf(requester, own.user, limit.prefix ?? '')).filter((other) => {
+    const state = stateOf(other);
+    if (other.id === own.id || state === 'machine') return false;
+    return state === undefined || other.metadata.createdAt <= own.metadata.createdAt;
+  });
+  return surplusAmong(requester, counted, limit);
+}
+
+/** The IDs of `count` records: those that go first, and then the least recently used. */
+async function firstToEvict(
+  requester: Requester,
+  records: readonly ListItem[],
+  count: number,
+  goesFirst: (record: ListItem) => boolean,
+): Promise<string[]> {
+  if (count <= 0) return [];
+  const ranked: { id: string; rank: number; usedAtMs: number }[] = [];
+  for (let from = 0; from < records.length; from += LOOKUPS_AT_ONCE) {
+    // Unlike a list, the metadata includes the accesses that the node has not replicated yet.
+    const lookups = records.slice(from, from + LOOKUPS_AT_ONCE).map(async (record) => {
+      const metadata = await requester.meta(record.id);
+      const rank = metadata === undefined ? -1 : Number(!goesFirst({ ...record, metadata }));
+      return { id: record.id, rank, usedAtMs: metadata?.lastAccessedAt ?? 0 };
+    });
+    ranked.push(...(await Promise.all(lookups)));
+  }
+  ranked.sort((left, right) => left.rank - right.rank || left.usedAtMs - right.usedAtMs);
+  return ranked.slice(0, count).map(({ id }) => id);
+}
+
+/** Resolves to false if it stopped, because the evicting record has changed or is gone. */
+async function evictInBatches(requester: Requester, own: Own, ids: readonly string[]): Promise<boolean> {
+  const unchanged = storeCommand(own.id, own.data, { user: own.user, keepTtl: true });
+  let { revision } = own.metadata;
+  for (let from = 0; from < ids.length; from += evictionsPerWrite.value) {
+    const { results } = await evict(requester, revision, unchanged, ids.slice(from, from + evictionsPerWrite.value));
+    const stored = results.at(-1);
+    if (stored?.operation !== 'store') return false;
+    revision = stored.answer.revision;
+  }
+  return true;
+}
+
+/** Deletes records and stores the evicting one again, if that still has this revision. So the store undoes no deletion. */
+function evict(
+  requester: Requester,
+  revision: number,
+  store: Store,
+  ids: readonly string[],
+  guards: readonly Guard[] = [],
+): Promise<Answers['txn']> {
+  // A limit never refuses a session that its user has already. It only tells the history why the others ended.
+  const userLimit = { sessions: limits.sessionsPerUserMax, whenFull: 'reject' } as const;
+  return requester.execute<'txn'>({
+    type: 'txn',
+    guards: [{ type: 'revision', id: store.id, revision }, ...guards],
+    thenDo:
+      ids.length === 0
+        ? [store]
+        : [
+            { type: 'delete', ids },
+            { ...store, userLimit },
+          ],
+    elseDo: [],
+  });
+}
+
+/** A store keeps the creation time, and with it the end of the lifetime. It cannot change tags without restarting the TTL. */
+function asDevice({ id, user, data, metadata: { ttlMs, lifetimeMs, tags } }: Own): Store {
+  return { ...storeCommand(id, data, { user, tags: tags.filter((tag) => !isStateTag(tag)) }), ttlMs, lifetimeMs };
+}
+
+async function readOwn(requester: Requester, id: string, user: string): Promise<Own | undefined> {
+  const session = await requester.getRaw(id);
+  return session?.metadata.user === user ? { ...session, user } : undefined;
+}
