@@ -2,6 +2,7 @@ import type { CaseName, Framework } from '../framework.ts';
 import type { Site } from '../site.ts';
 import * as accounts from './accounts.ts';
 import * as devices from './devices.ts';
+import * as differences from './differences.ts';
 import * as endings from './endings.ts';
 import * as outages from './outages.ts';
 import { detailsOfPage, pageOfDevices } from './page.ts';
@@ -47,6 +48,12 @@ const cases: Readonly<Record<CaseName, Case>> = {
   script: { run: pending.busyScript, isSlow: true, needs: 'chromium' },
   'previous-release': { run: previousRelease, isSlow: true, needs: 'tap' },
   'odd-user': { run: rules.oddUser },
+  relogin: { run: differences.logoutAndLogin },
+  'ended-request': { run: differences.endedRequestEndsNothing },
+  'own-device': { run: differences.endingOwnDevice, needs: 'tap' },
+  return: { run: differences.returnIsUnconfirmed },
+  'impersonated-transition': { run: differences.impersonationSparesEarlierLogins },
+  'header-text': { run: differences.headersAreUtf8 },
   'two-applications': { run: devices.twoApplications },
   devices: { run: devices.listOfDevices },
   logout: { run: endings.logout },

@@ -102,7 +102,9 @@ const records = 'logins/src/Records.php';
 
 /** Both packages have these rules from `holdfast/logins`. */
 export const sharedRemovals: readonly Removal[] = [
-  removal('rule-1', 'keeping the record of a repeated login', [logins, '$chain = $this->chain;', '$chain = [];']),
+  removal('rule-1', 'keeping the record of a repeated login', [logins, '$chain = $this->chain ?:', '$chain =']),
+  removal('relogin', 'noticing an ended login at a logout', [logins, 'in_array(false, $existed, true)', 'false']),
+  removal('ended-request', 'a second check', [logins, '($logins as $login)', '([] as $login)']),
   removal('rule-3', 'failing on an error', [logins, 'throw $error;', 'return false;']),
   removal('rule-4', 'continuing a refused request', [
     logins,

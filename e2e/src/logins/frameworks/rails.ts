@@ -127,6 +127,8 @@ const removals: readonly Removal[] = [
     '(transitions | keys(login))',
     '(keys(login) - transitions)',
   ),
+  removal('relogin', 'the ended login', 'guard', 'start(@login || @ended,', 'start(@login,'),
+  removal('ended-request', 'a second check', 'guard', 'refuse_running unless @records.check(login)', ''),
   removal('odd-user', 'the type of an ID', 'login', 'if id.is_a?(Integer) ||', 'if id ||'),
 ];
 

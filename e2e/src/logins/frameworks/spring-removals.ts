@@ -32,7 +32,7 @@ export const springRemovals: readonly Removal[] = [
     'rule-4',
     'continuing a refused request',
     LOGINS,
-    'logRefusal(ended.get());',
+    'logRefusal(gone.get());',
     'if (true) throw new LoginsException("ended");',
   ),
   removal('rule-5', 'a new session ID for a new secret', LOGINS, 'if (hasNewSecret && ', 'if (false && '),
@@ -47,5 +47,7 @@ export const springRemovals: readonly Removal[] = [
   ),
   removal('rule-9', 'hiding the user of a failed request', LOGINS, 'hasFailed = true;', ''),
   removal('rule-10', 'cleaning headers', 'Records', '"agent", cleaned(agent)', '"agent", Objects.toString(agent, "")'),
+  removal('relogin', 'the ended login', LOGINS, 'state.current() == null ? ended : state', 'state'),
+  removal('ended-request', 'a second check', LOGINS, 'if (!records.exists(login)) throw refusal(login);', ''),
   removal('rule-11', 'refusing old logins', LOGINS, 'if (records.exists(old))', 'if (true)'),
 ];

@@ -22,7 +22,8 @@ final class TransitionCommand extends Command
     {
         $guard = $this->option('guard') ?? auth()->getDefaultDriver();
         try {
-            $count = $guards->records($guard)->beginTransition($this->ids($guard), $this->option('days'));
+            $count = $guards->records($guard)->beginTransition($this->ids($guard), $this->option('days'))
+                ?: throw new LoginsException('there are no accounts, so the transition has not run.');
         } catch (LoginsException $error) {
             $this->error($error->getMessage());
 

@@ -93,15 +93,13 @@ final class Records
         return $devices;
     }
 
-    public function logOut(Login $login): void
+    /** Returns false if somebody else had already ended the login. */
+    public function logOut(Login $login): bool
     {
         // The end of an impersonation ends none of the target's devices, so it leaves their old logins alone.
-        if (!$login->isImpersonation) {
-            $this->endTransition($login->user);
-        }
-        if ($login->secret !== null) {
-            $this->send('DEL', $this->key($login));
-        }
+        $existed = $login->isImpersonation || $this->endTransition($login->user);
+
+        return $login->secret === null ? $existed : $this->send('DEL', $this->key($login)) > 0;
     }
 
     /** Returns whether the user had this device. */

@@ -18,6 +18,8 @@ abstract class SessionLogins
     /** @var list<Login> the device's own login, followed by any impersonations. All of their records must exist. */
     protected array $chain = [];
     protected int $authenticatedAt = 0;
+    /** @var list<Login> the chain that somebody else ended while this request ran. Only credentials replace it. */
+    private array $ended = [];
     /** @var array<string, bool> the replies of this request's checks */
     private array $checked = [];
 
@@ -60,6 +62,9 @@ abstract class SessionLogins
     {
         $id = (string) $id;
         $login = $this->confirmed();
+        if (!$this->recheck($this->chain)) {
+            throw new HttpException(401, 'This login has ended.');
+        }
         $hasEnded = $this->records->endDevice($login->user, $id);
         if ($id === $login->id()) {
             $this->forget();
@@ -140,7 +145,7 @@ abstract class SessionLogins
      */
     protected function enter(string $user, bool $isAuthenticated, int $ttl, ?int $rememberedFor): void
     {
-        $chain = $this->chain;
+        $chain = $this->chain ?: ($isAuthenticated ? [] : $this->ended);
         // A repeated login, or the return from an impersonation, keeps its record.
         $at = array_search($user, array_column($chain, 'user'), true);
         $isNew = $at === false;
@@ -162,13 +167,16 @@ abstract class SessionLogins
         } elseif ($kept !== $chain) {
             $this->authenticatedAt = 0;
         }
-        $this->chain = $kept;
+        [$this->chain, $this->ended] = [$kept, []];
         $this->store($isNew);
     }
 
     protected function logOut(): void
     {
-        $this->guarded(fn () => array_map($this->records->logOut(...), $this->chain));
+        $existed = $this->guarded(fn () => array_map($this->records->logOut(...), $this->chain));
+        if (in_array(false, $existed, true)) {
+            $this->ended = $this->chain;
+        }
         [$this->chain, $this->authenticatedAt] = [[], 0];
     }
 
@@ -176,6 +184,9 @@ abstract class SessionLogins
     protected function renewAndEndOthers(): ?int
     {
         $login = $this->current();
+        if (!$this->recheck(array_slice($this->chain, 0, -1))) {
+            return null;
+        }
         $renewed = $this->records->renew($login);
         if ($renewed === null) {
             $this->refuse($login);
@@ -231,6 +242,24 @@ abstract class SessionLogins
         return true;
     }
 
+    /**
+     * Whether these records of the request still exist. Otherwise the request is refused.
+     *
+     * @param list<Login> $logins
+     */
+    private function recheck(array $logins): bool
+    {
+        foreach ($logins as $login) {
+            if (!$this->records->check($login)) {
+                $this->refuse($login);
+
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     private function confirmed(): Login
     {
         $login = $this->current();
@@ -243,6 +272,7 @@ abstract class SessionLogins
         $reason = $login->secret === null ? 'it is from before the package was installed' : 'it has ended or expired';
         $user = json_encode($login->user, JSON_INVALID_UTF8_SUBSTITUTE);
         $this->logger->warning("Holdfast: refused a login of user $user: $reason.");
+        $this->ended = $this->chain;
         $this->forget();
     }
 

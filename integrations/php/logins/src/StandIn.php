@@ -11,7 +11,7 @@ final class StandIn implements Connection
 {
     public const URL = 'memory://';
 
-    /** @var array<string, array{user: string, value: string, created: int}> in the order of their last use */
+    /** @var array<string, array{user: string, value: string, created: int, used: int, ends: float}> by last use */
     private array $records = [];
     /** @var array<string, true> */
     private array $ended = [];
@@ -31,13 +31,14 @@ final class StandIn implements Connection
 
     private function run(string $command, string $first, string $second = '', string ...$rest): mixed
     {
+        $this->end(...array_keys(array_filter($this->records, fn (array $record) => $record['ends'] <= self::now())));
         $options = array_column(array_chunk(array_slice($rest, 1), 2), 1, 0);
 
         return match ($command) {
             'SESSION.CREATE' => $this->create($first, $second, $rest[0], $options),
             'SESSION.CHECK' => $this->check($first, $second),
             'SESSION.RENAME' => $this->rename($first, $second, $rest[0]),
-            'SESSION.LIST' => array_map($this->row(...), $this->keys($first, $rest[0])),
+            'SESSION.LIST' => $this->rows($first, $rest[0]),
             'SESSION.DELUSER' => $this->end(...array_diff($this->keys($first, $rest[0]), [$options['EXCEPT'] ?? ''])),
             'DEL' => $this->end($first),
             // The transition's marker, which the stand-in does not need.
@@ -49,7 +50,7 @@ final class StandIn implements Connection
     private function create(string $key, string $user, string $value, array $options): string
     {
         $this->logger?->warning('Holdfast: the URL is memory://, so this login is not protected.');
-        $this->records[$key] = ['user' => $user, 'value' => $value, 'created' => time() * 1000];
+        $this->records[$key] = self::record($user, $value, (float) ($options['LIFETIME'] ?? INF));
         if (isset($options['LIMIT'])) {
             $this->end(...array_slice($this->keys($user, $options['PREFIX']), 0, -(int) $options['LIMIT']));
         }
@@ -59,13 +60,13 @@ final class StandIn implements Connection
 
     private function check(string $key, string $user): int
     {
-        $record = $this->records[$key] ?? ['user' => $user, 'value' => '{}', 'created' => time() * 1000];
+        $record = $this->records[$key] ?? self::record($user);
         $hasSecret = !preg_match('/login:t[0-9a-f]{31}$/', $key);
         if (($hasSecret && isset($this->ended[$key])) || $record['user'] !== $user) {
             return 0;
         }
         unset($this->records[$key]);
-        $this->records[$key] = $record;
+        $this->records[$key] = [...$record, 'used' => self::now()];
 
         return 1;
     }
@@ -80,10 +81,17 @@ final class StandIn implements Connection
         return $this->end($key);
     }
 
-    /** @return list<mixed> */
-    private function row(string $key): array
+    /** @return list<list<mixed>> oldest first */
+    private function rows(string $user, string $prefix): array
     {
-        return [$key, $this->records[$key]['created'], time() * 1000, $this->records[$key]['value'], null];
+        $rows = [];
+        foreach ($this->keys($user, $prefix) as $key) {
+            ['created' => $created, 'used' => $used, 'value' => $value] = $this->records[$key];
+            $rows[] = [$key, $created, $used, $value, null];
+        }
+        usort($rows, fn (array $left, array $right) => $left[1] <=> $right[1]);
+
+        return $rows;
     }
 
     /** @return list<string> */
@@ -103,5 +111,19 @@ final class StandIn implements Connection
         }
 
         return $before - count($this->records);
+    }
+
+    /** @return array<string, mixed> */
+    private static function record(string $user, string $value = '{}', float $lifetime = INF): array
+    {
+        $now = self::now();
+
+        return ['user' => $user, 'value' => $value, 'created' => $now, 'used' => $now, 'ends' => $now + $lifetime];
+    }
+
+    /** In milliseconds. */
+    private static function now(): int
+    {
+        return (int) (microtime(true) * 1000);
     }
 }

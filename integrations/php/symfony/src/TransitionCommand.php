@@ -32,7 +32,8 @@ final class TransitionCommand extends Command
     protected function execute(InputInterface $input, OutputInterface $output): int
     {
         $records = $this->connections->records($this->logins->contextOf($input->getOption('firewall')));
-        $count = $records->beginTransition(self::lines($input->getArgument('file')), $input->getOption('days'));
+        $count = $records->beginTransition(self::lines($input->getArgument('file')), $input->getOption('days'))
+            ?: throw new LoginsException('the file names no account, so the transition has not run.');
         $output->writeln("Accounts whose logins stay valid: $count");
 
         return self::SUCCESS;

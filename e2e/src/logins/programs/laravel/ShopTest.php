@@ -132,6 +132,23 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertSame('ann', $this->visit('laptop', '/')['user']);
     }
 
+    public function testTransitionWithoutAccounts(): void
+    {
+        User::query()->delete();
+        $this->artisan('holdfast:transition')->expectsOutputToContain('has not run')->assertFailed();
+    }
+
+    public function testStandInListsOldestFirstAndAppliesTheLifetime(): void
+    {
+        $standIn = new Holdfast\Logins\StandIn(false, null);
+        foreach (['first' => [], 'second' => [], 'brief' => ['LIFETIME', '1']] as $key => $options) {
+            $standIn->send(['SESSION.CREATE', $key, 'ann', '{}', 'PX', '60000', ...$options]);
+            usleep(2000);
+        }
+        [$first, $brief, $rows] = $standIn->send(['SESSION.CHECK', 'first', 'ann'], ['SESSION.CHECK', 'brief', 'ann'], ['SESSION.LIST', 'ann', 'PREFIX', '']);
+        $this->assertSame([1, 0, ['first', 'second']], [$first, $brief, array_column($rows, 0)]);
+    }
+
     public function testWrongLimit(): void
     {
         config(['holdfast.limit' => 'two']);

@@ -18,7 +18,7 @@ Route::middleware('web')->group(function () {
         $user = $action === 'keep' ? null : Auth::user();
         $page = ['user' => $user?->name, 'cart' => session('cart'), 'values' => [session('cart')], 'message' => session('message')];
         if (request('gate')) file_get_contents(request('gate'));
-        abort_if($user === null && in_array($action, ['again', 'password', 'impersonate', 'return', 'age', 'confirm']), 401);
+        abort_if($user === null && in_array($action, ['again', 'relogin', 'password', 'impersonate', 'return', 'age', 'confirm']), 401);
         switch ($action) {
             case 'login':
                 if (!request()->has('password')) User::open($word, $word);
@@ -36,6 +36,11 @@ Route::middleware('web')->group(function () {
                 session()->regenerate(true);
                 break;
             case 'again':
+                Auth::login($user);
+                break;
+            case 'relogin':
+                Auth::logout();
+                session()->invalidate();
                 Auth::login($user);
                 break;
             case 'start':

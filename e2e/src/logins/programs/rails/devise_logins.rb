@@ -65,6 +65,12 @@ class PagesController
     render json: { id: user.id }
   end
 
+  def relogin
+    user = current_user
+    sign_out
+    sign_in(user)
+  end
+
   def impersonate
     session[:administrator] = user_name
     sign_in(named(word))

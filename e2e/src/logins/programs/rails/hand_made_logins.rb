@@ -55,6 +55,12 @@ class PagesController
     flash[:notice] = word if word
   end
 
+  def relogin
+    user = User.new(user_name)
+    holdfast_logins.log_out
+    log_in(user)
+  end
+
   def impersonate
     administrator = user_name
     log_in(User.new(word))

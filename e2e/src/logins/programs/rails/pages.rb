@@ -15,7 +15,7 @@ end
 # The routes that are the same for both kinds of login.
 class PagesController < ApplicationController
   before_action :wait_at_gate
-  before_action -> { head :unauthorized unless user_name }, only: %i[again password impersonate return list end others age confirm]
+  before_action -> { head :unauthorized unless user_name }, only: %i[again relogin password impersonate return list end others age confirm]
   after_action -> { response.status = 200 if response.status == 204 }
 
   def show = render(json: { user: user_name, cart: session[:cart], values: [session[:cart]], message: flash[:notice] })

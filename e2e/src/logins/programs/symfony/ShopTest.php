@@ -91,6 +91,13 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->assertNull($this->visit($browser, '/')['user']);
     }
 
+    public function testTransitionWithoutAccounts(): void
+    {
+        $application = new Symfony\Bundle\FrameworkBundle\Console\Application(self::bootKernel());
+        $this->expectExceptionMessage('has not run');
+        (new Symfony\Component\Console\Tester\CommandTester($application->find('holdfast:transition')))->execute(['file' => '/dev/null']);
+    }
+
     public function testTwoFirewallsWithTheSameUser(): void
     {
         if (!getenv('HOLDFAST_TEST_URL')) $this->markTestSkipped('The stand-in forgets its records when the kernel reboots.');

@@ -94,7 +94,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         $user = $action === 'keep' ? null : $security->getUser();
         $page = ['user' => $user?->getUserIdentifier(), 'cart' => $session->get('cart'), 'values' => [$session->get('cart')]];
         if ($request->query->has('gate')) file_get_contents($request->query->get('gate'));
-        if ($user === null && in_array($action, ['again', 'password', 'age'])) throw new HttpException(401);
+        if ($user === null && in_array($action, ['again', 'relogin', 'password', 'age'])) throw new HttpException(401);
         $logins = $this->container->has('logins') ? $this->container->get('logins') : null;
         switch ($action) {
             case '':
@@ -107,6 +107,10 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $session->migrate(true);
                 break;
             case 'again':
+                $security->login($user, 'form_login');
+                break;
+            case 'relogin':
+                $security->logout(false);
                 $security->login($user, 'form_login');
                 break;
             case 'start':

@@ -30,7 +30,7 @@ module Holdfast
       def end_device(id)
         require_recent
         refuse_running unless @records.check(login)
-        @records.end_device(login.user, id)
+        @records.end_device(login.user, id).tap { leave if id == @records.id_of(login) }
       end
 
       # Also ends all copies of this device's cookies. Returns the number of other devices.
@@ -212,9 +212,14 @@ module Holdfast
       def refuse_running
         @ended = @login
         log_refusal(@ended)
+        leave
+        raise NotLoggedInError, 'This login has ended.'
+      end
+
+      # The rest of the request has no user.
+      def leave
         refuse
         @scope.forget_user(@request)
-        raise NotLoggedInError, 'This login has ended.'
       end
 
       # After an error, the request has no user, and its session is not saved, even if the application rescues it.

@@ -47,8 +47,8 @@ module Holdfast
       # Logs the user in, in a request that has been `admitted` with that login, or is anonymous.
       def start(admitted, user, idle, agent:, address:)
         if (repeated = admitted&.up_to(user))
-          keys(admitted).drop(repeated.claims.size).each { |key| @store.delete(key) }
-          return prolong(repeated, idle)
+          impersonations = keys(admitted).drop(repeated.claims.size).each { |key| @store.delete(key) }
+          return prolong(impersonations.any? ? repeated.unconfirmed : repeated, idle)
         end
 
         # The password may not have been the new user's, so a change of the user counts as an impersonation.
@@ -64,7 +64,8 @@ module Holdfast
 
       # Logs out. Returns false if somebody else had already ended the login.
       def finish(login)
-        transitions = login.claims.map { |claim| key('t', claim.user) }
+        # The end of an impersonation ends none of the target's devices, so it leaves their earlier logins alone.
+        transitions = [key('t', login.claims.first.user)]
         existed = (transitions | keys(login)).to_h { |key| [key, @store.delete(key)] }
         existed.values_at(*keys(login)).all?
       end
@@ -76,6 +77,8 @@ module Holdfast
                      created_at: time(created_ms), last_used_at: time(used_ms), current: key == keys(login).last)
         end
       end
+
+      def id_of(login) = keys(login).last.delete_prefix(@prefix)
 
       def end_device(user, id)
         # A shorter ID would be a prefix of other devices' keys.

@@ -1,5 +1,6 @@
 package holdfast.logins;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Duration;
@@ -12,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.json.JsonParseException;
 import org.springframework.boot.json.JsonParserFactory;
@@ -20,7 +22,7 @@ import org.springframework.boot.json.JsonWriter;
 /** The keys and commands of docs/reference/login-records.md. Nothing here knows servlets or Spring Security. */
 final class Records {
   private static final Pattern ID = Pattern.compile("[dit][0-9a-f]{31}");
-  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cs}]");
+  private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\uFFFD]");
   private static final int HEADER_LENGTH_MAX = 256;
   /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
   private static final long TTL_MS_PER_S = 1_020;
@@ -68,10 +70,11 @@ final class Records {
     return rows.stream().map(row -> deviceOf((List<?>) row, current.id())).toList();
   }
 
-  void logOut(Login login) {
+  /** Returns false if somebody else had already ended the login. */
+  boolean logOut(Login login) {
     // The end of an impersonation ends none of the target's devices, so it leaves their old logins alone.
-    if (!login.isImpersonation()) endTransition(login.user());
-    if (login.hasSecret()) number("DEL", keyOf(login));
+    boolean existed = login.isImpersonation() || endTransition(login.user());
+    return login.hasSecret() ? number("DEL", keyOf(login)) > 0 : existed;
   }
 
   /** Returns whether the user had this device. */
@@ -169,6 +172,9 @@ final class Records {
 
   private static String cleaned(@Nullable String header) {
     if (header == null) return "";
-    return UNPRINTABLE.matcher(header.substring(0, Math.min(header.length(), HEADER_LENGTH_MAX))).replaceAll("");
+    // Servlet containers decode a header's bytes as Latin-1. Invalid UTF-8 becomes U+FFFD.
+    var bytes = header.substring(0, Math.min(header.length(), 4 * HEADER_LENGTH_MAX)).getBytes(ISO_8859_1);
+    var characters = UNPRINTABLE.matcher(new String(bytes, UTF_8)).replaceAll("").codePoints();
+    return characters.limit(HEADER_LENGTH_MAX).mapToObj(Character::toString).collect(Collectors.joining());
   }
 }

@@ -38,6 +38,8 @@ final class RequestLogins {
   private final List<RememberMe> rememberMes;
 
   private SessionState state = SessionState.ANONYMOUS;
+  /** The login that somebody else ended while this request ran. Only credentials replace it. */
+  private SessionState ended = SessionState.ANONYMOUS;
   /** The session ID that somebody else may know. */
   private @Nullable String loadedId;
   /** The login of the "remember me" cookies, if the session has none, and its record exists. */
@@ -66,9 +68,9 @@ final class RequestLogins {
   void admit() {
     failingClosed(() -> {
       var loaded = load();
-      var ended = loaded.chain().stream().filter(login -> !records.exists(login)).findFirst();
-      if (ended.isPresent()) {
-        logRefusal(ended.get());
+      var gone = loaded.chain().stream().filter(login -> !records.exists(login)).findFirst();
+      if (gone.isPresent()) {
+        logRefusal(gone.get());
         clearSession();
       } else {
         state = loaded;
@@ -126,7 +128,11 @@ final class RequestLogins {
   void logOut() {
     var logins = state.chain().isEmpty() && remembered != null ? List.of(remembered) : state.chain();
     isLeaving = false;
-    failingClosed(() -> logins.forEach(records::logOut));
+    failingClosed(() -> {
+      for (var login : logins) {
+        if (!records.logOut(login)) ended = new SessionState(logins, 0, state.ttlS());
+      }
+    });
     state = SessionState.ANONYMOUS;
     remembered = null;
   }
@@ -148,7 +154,7 @@ final class RequestLogins {
   void start() {
     var login = current();
     failingClosed(() -> {
-      if (!login.isImpersonation()) return;
+      if (!login.isImpersonation() && !ended.chain().contains(login)) return;
       var session = request.getSession();
       state.chain().forEach(records::logOut);
       var next = freshState(login.user(), ttlOf(session));
@@ -173,6 +179,7 @@ final class RequestLogins {
 
   boolean end(String id) {
     var login = confirmed();
+    recheck(state.chain());
     boolean hasEnded = records.endDevice(login.user(), id);
     if (id.equals(login.id())) clear();
     return hasEnded;
@@ -181,13 +188,10 @@ final class RequestLogins {
   long endOthers() {
     var login = confirmed();
     requireUncommitted();
-    var renewed = records.renew(login);
-    if (renewed == null) {
-      logRefusal(login);
-      clear();
-      throw new InsufficientAuthenticationException("This login has ended");
-    }
     var chain = new ArrayList<>(state.chain());
+    recheck(chain.subList(0, chain.size() - 1));
+    var renewed = records.renew(login);
+    if (renewed == null) throw refusal(login);
     chain.set(chain.size() - 1, renewed);
     store(request.getSession(), new SessionState(chain, state.authenticatedMs(), state.ttlS()));
     if (issued == null) issued = presentedCookie();
@@ -246,12 +250,13 @@ final class RequestLogins {
 
   private SessionState stateFor(Authentication authentication, long ttlS) {
     var user = Users.nameOf(authentication);
-    var chain = state.chain();
-    if (state.isOf(user)) return state;
-    int at = state.indexOf(user);
+    var admitted = state.current() == null ? ended : state;
+    var chain = admitted.chain();
+    if (admitted.isOf(user)) return admitted;
+    int at = admitted.indexOf(user);
     if (at >= 0) {
       chain.subList(at + 1, chain.size()).forEach(records::logOut);
-      return new SessionState(chain.subList(0, at + 1), 0, state.ttlS());
+      return new SessionState(chain.subList(0, at + 1), 0, admitted.ttlS());
     }
     if (isRemembered(authentication)) {
       var login = rememberedLogin(user);
@@ -261,11 +266,11 @@ final class RequestLogins {
     var administrator = Users.administratorOf(authentication);
     if (chain.isEmpty() && administrator == null) return freshState(user, ttlS);
     // SwitchUserFilter ends one impersonation when it starts the next.
-    int administratorAt = state.indexOf(administrator);
+    int administratorAt = admitted.indexOf(administrator);
     var next = new ArrayList<>(administratorAt < 0 ? chain : chain.subList(0, administratorAt + 1));
     chain.subList(next.size(), chain.size()).forEach(records::logOut);
     next.add(create(user, true, ttlS));
-    return new SessionState(next, 0, state.ttlS());
+    return new SessionState(next, 0, admitted.ttlS());
   }
 
   private SessionState freshState(String user, long ttlS) {
@@ -317,6 +322,20 @@ final class RequestLogins {
   private @Nullable Cookie presentedCookie() {
     var presented = rememberMes.stream().filter(rememberMe -> rememberMe.isIn(request)).findFirst();
     return presented.map(rememberMe -> rememberMe.blank(request, response)).orElse(null);
+  }
+
+  /** Refuses the request unless these of its records still exist. */
+  private void recheck(List<Login> logins) {
+    for (var login : logins) {
+      if (!records.exists(login)) throw refusal(login);
+    }
+  }
+
+  private InsufficientAuthenticationException refusal(Login gone) {
+    logRefusal(gone);
+    ended = state;
+    clear();
+    return new InsufficientAuthenticationException("This login has ended");
   }
 
   private void clear() {

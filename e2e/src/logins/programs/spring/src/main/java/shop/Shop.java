@@ -1,6 +1,7 @@
 package shop;
 
 import jakarta.servlet.RequestDispatcher;
+import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -102,7 +103,7 @@ public class Shop implements ErrorController {
         .csrf(csrf -> csrf.requireCsrfProtectionMatcher(
             request -> request.getMethod().equals("POST") && request.getRequestURI().startsWith("/devices")))
         .authorizeHttpRequests(requests -> requests
-            .requestMatchers("/again", "/impersonate", "/return", "/password/*").authenticated()
+            .requestMatchers("/again", "/relogin", "/impersonate", "/return", "/password/*").authenticated()
             .anyRequest().permitAll())
         .exceptionHandling(errors -> errors.authenticationEntryPoint(new HttpStatusEntryPoint(HttpStatus.UNAUTHORIZED)))
         .formLogin(form -> form
@@ -160,6 +161,13 @@ public class Shop implements ErrorController {
   @GetMapping("/again")
   void again(HttpServletRequest request, HttpServletResponse response) {
     save(authenticated(account(request.getRemoteUser())), request, response);
+  }
+
+  @GetMapping("/relogin")
+  void relogin(HttpServletRequest request, HttpServletResponse response) throws ServletException {
+    var user = account(request.getRemoteUser());
+    request.logout();
+    save(authenticated(user), request, response);
   }
 
   @GetMapping("/first-factor/{name}")
