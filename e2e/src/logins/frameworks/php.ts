@@ -108,8 +108,8 @@ export const sharedRemovals: readonly Removal[] = [
   removal('rule-3', 'failing on an error', [logins, 'throw $error;', 'return false;']),
   removal('rule-4', 'continuing a refused request', [
     logins,
-    '$this->refuse($login);\n\n                return false;',
-    'throw new HttpException(401);',
+    '$this->guarded($check))) {',
+    '$this->guarded($check))) { throw new HttpException(401);',
   ]),
   removal('rule-5', 'the log of refusals', [logins, '$this->logger->warning(', 'strlen(']),
   removal('rule-6', 'a new secret', [logins, '$this->records->renew($login)', '$login']),
