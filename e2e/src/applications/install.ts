@@ -33,6 +33,7 @@ const debian = {
   hosts: 'haproxy iproute2 nftables systemd',
   java: 'default-jdk-headless maven',
   php: 'mediawiki php-cgi php-cli php-predis php-redis php-sqlite3',
+  'python-tenants': 'postgresql',
   rails: 'ruby-rack-attack ruby-railties ruby-redis-actionpack ruby-redis-rack ruby-webrick',
   sidekiq: 'ruby-sidekiq',
 };
@@ -115,6 +116,7 @@ export async function install(needs: readonly Need[]): Promise<void> {
   const pip = [join(prefixOf('python'), 'bin/python'), '-m', 'pip', 'install'];
   if (needs.includes('python')) await step('', [...pip, ...pypi]);
   if (needs.includes('python-logins')) await step('', [...pip, ...pypiForLogins]);
+  if (needs.includes('python-tenants')) await step('', [...pip, 'django-tenants==4.0.1', 'psycopg[binary]==3.3.11']);
   if (needs.includes('node'))
     await step('', ['npm', 'install', '--prefix', cache, '--ignore-scripts', '--legacy-peer-deps', ...npm]);
   if (needs.includes('java')) await step('java', ['mvn', '--batch-mode', 'compile', 'dependency:copy-dependencies']);

@@ -152,10 +152,12 @@ export class App extends Program {
   /** Runs the package's command for the transition, with this instance's settings. */
   transition(accounts: readonly Account[]): Promise<CommandResult> {
     const users = accounts.map(({ id }) => id);
-    return runProgram(this.#framework.transition(this.instance, users), {
-      cwd: this.instance.directory,
-      env: this.#env,
-    });
+    return this.run(this.#framework.transition(this.instance, users));
+  }
+
+  /** Runs a command in this instance's directory, with its settings. */
+  run(command: readonly string[]): Promise<CommandResult> {
+    return runProgram(command, { cwd: this.instance.directory, env: this.#env });
   }
 
   override async kill(): Promise<void> {

@@ -1,5 +1,6 @@
 """What the conformance test cannot see over HTTP. These tests use the stand-in, as an application's own tests would."""
 
+import time
 from datetime import timedelta
 from unittest.mock import patch
 
@@ -10,6 +11,7 @@ from django.conf import settings
 OPTIONS = {"URL": "memory://", "PREFIX": "shop:", "ENGINE": "django.contrib.sessions.backends.db"}
 settings.configure(
     SECRET_KEY="first",
+    PASSWORD_HASHERS=["django.contrib.auth.hashers.MD5PasswordHasher"],
     ROOT_URLCONF=__name__,
     DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}},
     INSTALLED_APPS=[
@@ -33,9 +35,10 @@ from django.contrib import auth
 from django.contrib.auth.models import User
 from django.contrib.sessions.backends import db
 from django.core import checks, mail
-from django.db import connection
+from django.core.management import CommandError, call_command
+from django.db import connection, transaction
 from django.http import HttpRequest, HttpResponse
-from django.test import Client, TransactionTestCase, override_settings
+from django.test import Client, SimpleTestCase, TransactionTestCase, override_settings
 from django.test.utils import setup_test_environment
 from django.urls import path
 
@@ -47,7 +50,18 @@ from holdfast_logins.django.sessions import SessionStore, _create_store
 
 setup_test_environment()
 connection.creation.create_test_db(verbosity=0)
-urlpatterns = [path("", lambda request: HttpResponse(request.user.username))]
+
+
+def view(request, action=""):
+    name = request.user.username
+    if action:
+        request.session.delete()
+    if action == "move":
+        request.session.create()
+    return HttpResponse(name)
+
+
+urlpatterns = [path("", view), path("<action>", view)]
 CACHE_ENGINE = {**OPTIONS, "ENGINE": "django.contrib.sessions.backends.cache"}
 
 
@@ -69,7 +83,7 @@ def request_of(client):
 
 
 def device_count(user):
-    return len(get_logins().devices(str(user.pk), None))
+    return sum(device.count for device in logins.devices_of(user))
 
 
 def check_ids():
@@ -78,7 +92,6 @@ def check_ids():
 
 class Case(TransactionTestCase):
     def setUp(self):
-        get_logins.cache_clear()
         self.ann = User.objects.create(username="ann")
 
 
@@ -170,6 +183,149 @@ class SessionTest(Case):
             with patch("holdfast_logins._memory._now_ms", return_value=1e15):
                 self.assertEqual(name_of(clients[2]), "")
 
+    def test_a_later_save_restarts_the_expiry_of_the_record(self):
+        session = request_of(logged_in(self.ann)).session
+        with patch.object(MemoryRecords, "check") as check:
+            session.save()
+            check.assert_not_called()
+            with patch("time.time", return_value=time.time() + 86_400):
+                session.save()
+                session.save()
+        self.assertEqual([call.args[0][0].ttl_ms for call in check.call_args_list], [1_233_792_000])
+
+    @override_settings(SESSION_SAVE_EVERY_REQUEST=True)
+    def test_a_session_that_every_request_saves_costs_one_check(self):
+        client = logged_in(self.ann)
+        later = patch("time.time", return_value=time.time() + 86_400)
+        with later, patch.object(MemoryRecords, "check") as check:
+            name_of(client)
+        self.assertEqual([call.args[0][0][2:] for call in check.call_args_list], [(None, False)])
+
+    def test_loading_the_session_in_the_request_of_its_login_is_no_return(self):
+        request = request_of(Client())
+        auth.login(request, self.ann)
+        request.session.save()
+        request.session.load()
+        SessionStore(request.session.session_key).load()
+        logins.end_device(request, "d" + "0" * 31)
+        self.assertEqual([device.is_pending for device in logins.devices(request)], [True])
+
+    def test_a_session_that_moves_to_another_key_keeps_its_login(self):
+        session = request_of(logged_in(self.ann)).session
+        earlier = session.session_key
+        session.create()
+        session.delete(earlier)
+        self.assertEqual(device_count(self.ann), 1)
+        client = logged_in(self.ann)
+        client.get("/move")
+        self.assertEqual((name_of(client), device_count(self.ann)), ("ann", 2))
+        client.get("/delete")
+        self.assertEqual(device_count(self.ann), 1)
+
+    def test_the_stand_in_folds_and_bounds_pending_logins(self):
+        with override_settings(HOLDFAST_LOGINS={**OPTIONS, "LIMIT": 1}):
+            laptop = logged_in(self.ann)
+            name_of(laptop)
+            for _ in range(101):
+                get_logins().start(None, str(self.ann.pk), 60, "Script", "")
+            request = request_of(laptop)
+            devices = logins.devices(request)
+            self.assertEqual([(one.is_pending, one.count) for one in devices], [(False, 1), (True, 100)])
+            self.assertTrue(logins.end_device(request, devices[1].id))
+            self.assertEqual((name_of(laptop), device_count(self.ann)), ("ann", 1))
+
+
+class AccountTest(Case):
+    def test_an_unusable_password_ends_the_devices(self):
+        logged_in(self.ann)
+        self.ann.set_unusable_password()
+        self.ann.save()
+        self.assertEqual(device_count(self.ann), 0)
+
+    def test_a_password_that_is_not_stored_ends_nothing(self):
+        client = logged_in(self.ann)
+        self.ann.set_password("new")
+        self.ann.save(update_fields=["email"])
+        self.ann.refresh_from_db()
+        self.ann.save()
+        with transaction.atomic():
+            self.ann.set_password("new")
+            self.ann.save()
+            transaction.set_rollback(True)
+        self.assertEqual(name_of(client), "ann")
+
+    def test_a_model_with_its_own_hash_keeps_its_devices(self):
+        with patch.object(User, "get_session_auth_hash", return_value="constant"):
+            client = logged_in(self.ann)
+            self.ann.set_password("new")
+            self.ann.save()
+            self.assertEqual(name_of(client), "ann")
+
+    def test_an_outage_fails_no_deletion(self):
+        with patch.object(MemoryRecords, "delete_user", side_effect=ServerError), self.assertLogs("django.db"):
+            self.ann.delete()
+        self.assertFalse(User.objects.exists())
+
+    def test_only_the_verified_object_is_authenticated(self):
+        bob = User.objects.create_user("bob", password="secret")
+        for is_same, password, expected in [(True, "secret", False), (False, "secret", True), (True, "wrong", True)]:
+            request = request_of(logged_in(self.ann))
+            bob.check_password(password)
+            auth.login(request, bob if is_same else User.objects.get(pk=bob.pk))
+            [current] = [device for device in logins.devices(request) if device.is_current]
+            self.assertEqual(current.is_impersonation, expected)
+
+    def test_a_function_of_the_primary_key_costs_no_query(self):
+        with override_settings(HOLDFAST_LOGINS={**OPTIONS, "USER": lambda user: f"acme:{user.pk}"}):
+            client = logged_in(self.ann)
+            with self.assertNumQueries(2):
+                self.assertEqual(name_of(client), "ann")
+            self.assertEqual(get_logins().end_all(f"acme:{self.ann.pk}"), 1)
+
+    def test_the_functions_can_read_any_field(self):
+        functions = {"USER": lambda user: user.username, "LIMIT": lambda user: 2 if user.is_staff else 1}
+        with override_settings(HOLDFAST_LOGINS={**OPTIONS, **functions}):
+            clients = [logged_in(self.ann), logged_in(self.ann)]
+            self.assertEqual([name_of(client) for client in reversed(clients)], ["ann", ""])
+            self.ann.delete()
+            self.assertEqual((name_of(clients[1]), get_logins().devices("ann", None)), ("", []))
+
+    def test_a_wrong_result_of_a_function_fails_the_login(self):
+        for name, error in [("USER", TypeError), ("LIMIT", ConfigurationError)]:
+            with override_settings(HOLDFAST_LOGINS={**OPTIONS, name: lambda user: user}):
+                self.assertRaises(error, logged_in, self.ann)
+
+    def test_the_transition_of_a_tenant_needs_the_function(self):
+        self.assertRaisesRegex(CommandError, "USER", call_command, "holdfast_transition", days=1, tenant="acme")
+
+
+class HelpersOfTestsTest(Case):
+    def test_a_user_can_be_written_into_the_session_of_the_client(self):
+        session = self.client.session
+        session[auth.SESSION_KEY] = str(self.ann.pk)
+        session[auth.BACKEND_SESSION_KEY] = settings.AUTHENTICATION_BACKENDS[0]
+        session[auth.HASH_SESSION_KEY] = self.ann.get_session_auth_hash()
+        session.save()
+        self.assertEqual(name_of(self.client), "ann")
+
+    def test_a_request_can_have_the_session_of_another_engine(self):
+        request = HttpRequest()
+        request.session = db.SessionStore()
+        auth.login(request, self.ann)
+        logins.start(request, is_authenticated=True)
+        request.session.save()
+        self.client.cookies["sessionid"] = request.session.session_key
+        self.assertEqual(name_of(self.client), "ann")
+
+    @override_settings(SESSION_ENGINE="django.contrib.sessions.backends.signed_cookies")
+    def test_the_engine_can_be_overridden(self):
+        self.assertEqual((name_of(logged_in(self.ann)), check_ids()), ("ann", []))
+
+    def test_the_end_of_a_test_empties_the_stand_in(self):
+        logged_in(self.ann)
+        SimpleTestCase()._post_teardown()
+        self.assertEqual(device_count(self.ann), 0)
+
 
 class ChannelsTest(Case):
     async def connect(self, session_key):
@@ -194,6 +350,15 @@ class ChannelsTest(Case):
         self.assertEqual(await logins.aend_all_devices(self.ann), 1)
         self.assertTrue((await self.connect(key))["user"].is_anonymous)
 
+    async def test_a_login_with_a_password_over_another_is_a_device(self):
+        await User.objects.acreate_user("bob", password="secret")
+        scope = await self.connect(await self.log_in())
+        bob = await auth.aauthenticate(username="bob", password="secret")
+        await channels_auth.login(scope, bob)
+        await scope["session"].asave()
+        devices = [*await logins.adevices_of(self.ann), *await logins.adevices_of(bob)]
+        self.assertEqual([device.is_impersonation for device in devices], [False])
+
     async def test_a_logout_ends_the_record(self):
         await channels_auth.logout(await self.connect(await self.log_in()))
         self.assertEqual(await sync_to_async(device_count)(self.ann), 0)
@@ -204,12 +369,14 @@ class SettingsTest(Case):
         self.assertEqual(check_ids(), [])
 
     @override_settings(SESSION_ENGINE="django.contrib.sessions.backends.db")
+    @override_settings(HOLDFAST_LOGINS={**OPTIONS, "URL": "redis://127.0.0.1:1"})
     def test_another_engine_fails_the_check_and_the_login(self):
         self.assertEqual(check_ids(), ["holdfast_logins.E001"])
         self.assertRaisesRegex(ConfigurationError, "SESSION_ENGINE", logged_in, self.ann)
 
     def test_a_wrong_option_is_named_without_the_token(self):
         wrong = [("PREFIX", ""), ("LIMIT", 0), ("LIMIT", "2"), ("LIFETIME", -1), ("ENGINE", "x"), ("LIMITS", 1)]
+        wrong.append(("USER", "shop.users.lasting_id"))
         for name, value in [*wrong, ("URL", None), ("URL", "redis://host:s3cret"), ("URL", "s3cret@host")]:
             with self.subTest(name), override_settings(HOLDFAST_LOGINS={**OPTIONS, name: value}):
                 [message] = checks.run_checks()
@@ -228,7 +395,18 @@ class SettingsTest(Case):
         with override_settings(HOLDFAST_LOGINS=cached_db, CACHES=ignoring, SESSION_CACHE_ALIAS="sessions"):
             self.assertEqual(check_ids(), ["holdfast_logins.W001"])
 
+    def test_records_in_the_database_of_a_cache_are_reported(self):
+        caches = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": "redis://host"}}
+        for options, expected in [
+            ({**OPTIONS, "URL": "redis://:token@host:6379/0"}, ["holdfast_logins.W003"]),
+            ({**OPTIONS, "URL": "redis://host/2"}, []),
+            ({**CACHE_ENGINE, "URL": "redis://host"}, []),
+        ]:
+            with override_settings(HOLDFAST_LOGINS=options, CACHES=caches):
+                self.assertEqual(check_ids(), expected)
+
     def test_the_stand_in_fails_the_check_in_production(self):
         with patch.dict(vars(mail)):
             del mail.outbox
+            get_logins.cache_clear()
             self.assertEqual(check_ids(), ["holdfast_logins.E002"])

@@ -1,16 +1,22 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Framework, Removal } from '../framework.ts';
+import type { Variant } from '../cases/index.ts';
+import type { Removal } from '../framework.ts';
+import { djangoCases } from './django-cases.ts';
+import { realTenants } from './django-tenants.ts';
 import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
 
 const inSession = (name: Removal['case'], what: string, from: string, to: string): Removal =>
   removal(name, what, 'django/_session.py', from, to);
-const REFUSAL = 'super().flush()\n                return {}';
+const inAccounts = (name: Removal['case'], what: string, from: string, to: string): Removal =>
+  removal(name, what, 'django/_accounts.py', from, to);
+const REFUSAL = 'self._flush_data()\n                return {}';
 
-function variant(engine: string, env: Record<string, string> = {}): Framework {
+function variant(engine: string, env: Record<string, string> = {}): Variant {
   return {
     ...python,
     env,
+    ownCases: djangoCases,
     async prepare(workspace) {
       await installPackage(workspace);
       await writeFile(join(workspace.shared, 'recipe.py'), '');
@@ -24,22 +30,30 @@ function variant(engine: string, env: Record<string, string> = {}): Framework {
     },
     replacements: () => ({ 'sessions.backends.cache"': `sessions.backends.${engine}"` }),
     command: ({ workspace }) => pythonShop('django', installedIn(workspace)),
-    transition: ({ workspace }) => [
+    transition: ({ workspace, settings }) => [
       ...pythonShop('django', installedIn(workspace)),
       'holdfast_transition',
       '--days=14',
+      ...(settings.TENANT ? ['--tenant', settings.TENANT] : []),
     ],
     cookies: { session: 'sessionid' },
   };
 }
 
-export const djangoVariants: Readonly<Record<string, Framework>> = {
+export const djangoVariants: Readonly<Record<string, Variant>> = {
   'Django with the cache': {
     ...variant('cache'),
+    ownCases: { ...djangoCases, 'django-tenants': { run: realTenants, isSlow: true } },
     isInCi: true,
+    keptByFramework: { 'rule-17': 'a login is recorded inside login(), before its view returns a response' },
     installations: ['file', 'git'],
     removals: [
-      inSession('rule-1', 'the record of a repeated login', 'start(self._login, user', 'start(None, user'),
+      inSession(
+        'rule-1',
+        'the record of a repeated login',
+        'start(\n                earlier,',
+        'start(\n                None,',
+      ),
       inSession(
         'rule-2',
         'an empty session after a refusal',
@@ -50,7 +64,7 @@ export const djangoVariants: Readonly<Record<string, Framework>> = {
         'rule-3',
         'an error for a failed check',
         'self._failure = error\n            raise\n',
-        'super().flush()\n            return {}\n',
+        'self._flush_data()\n            return {}\n',
       ),
       inSession('rule-4', 'an anonymous request after a refusal', REFUSAL, 'raise NotLoggedInError'),
       inSession('rule-5', 'a new ID after start', '            self.cycle_key()', '            pass'),
@@ -69,6 +83,22 @@ export const djangoVariants: Readonly<Record<string, Framework>> = {
         'if request:\n                _forget_user',
         'if False:\n                _forget_user',
       ),
+      inSession(
+        'rule-12',
+        'the check without a request',
+        'return login if get_logins()',
+        'return login if "channels" in sys.modules or get_logins()',
+      ),
+      inSession('machine', 'the mark', 'is_machine=self.is_machine', 'is_machine=False'),
+      inSession('rule-14', 'the proof of a password', 'user is context.verified_user', 'False'),
+      inSession('rule-14', 'the need for a proof', 'user is context.verified_user', 'context.verified_user'),
+      inSession('rule-15', "the function's ID in a session", 'if logins.has_user_function else', 'if False else'),
+      inSession('expiry', 'KEEPTTL', 'keeps_expiry=not self._renews_when_loaded()', 'keeps_expiry=False'),
+      inSession('expiry', 'a new expiry at a save', 'if login.secrets and not is_close:', 'if False:'),
+      inSession('destroyed-session', 'the end of its record', 'get_logins().drop(login)', 'pass'),
+      inAccounts('rule-16', 'the hook for a password', 'post_save.connect(_on_save, model)', 'pass'),
+      inAccounts('rule-16', 'the hook for a deletion', 'pre_delete.connect(_on_delete, model)', 'pass'),
+      inAccounts('own-reset', "the end of the request's own login", 'context.at_end(end_own)', 'pass'),
       ...coreRemovals,
     ],
   },

@@ -79,9 +79,17 @@ export const coreRemovals: readonly Removal[] = [
   inCore(
     'transition',
     'its deletion at a logout',
-    '[self._key("t", claim.user) for claim in login.claims if not claim.is_new]',
-    'keys = [key for key in keys if ":login:t" not in key]',
+    'dict.fromkeys([transition, *keys])}',
+    'keys if key != transition} | {transition: True}',
   ),
   inCore('two-applications', 'the prefix in a list', 'rows(user, self._prefix)', 'rows(user, self._prefix[:4])'),
+  inCore('rule-13', 'PENDING', 'state="pending", ', ''),
+  inCore(
+    'rule-13',
+    'the end of a whole row',
+    'delete_all(keys)\n                return',
+    'delete(key)\n                return',
+  ),
+  inCore('rule-14', "the end of the other user's login", '            self.end(admitted)\n', ''),
   removal('odd-user', 'the type of an ID', '_login.py', 'not isinstance(value, str | int)', 'False'),
 ];

@@ -9,12 +9,12 @@ from types import ModuleType
 from urllib.request import urlopen
 
 import django
-from asgiref.sync import sync_to_async
+from asgiref.sync import async_to_sync, sync_to_async
 from django.conf import settings
 from django.contrib import auth, messages
 from django.core.cache import cache
 from django.core.management import execute_from_command_line
-from django.http import JsonResponse, QueryDict
+from django.http import JsonResponse, QueryDict, StreamingHttpResponse
 from django.urls import include, path, re_path
 
 env = os.environ.get
@@ -60,6 +60,8 @@ if has_allauth:
     options["MIDDLEWARE"].append("allauth.account.middleware.AccountMiddleware")
     options["TEMPLATES"][0]["OPTIONS"] = {"context_processors": ["django.template.context_processors.request"]}
     options.update(ACCOUNT_RATE_LIMITS=False, ACCOUNT_EMAIL_VERIFICATION="none", MFA_TOTP_TOLERANCE=1)
+if postgres := env("POSTGRES"):
+    options.update(import_module("django_tenant_site").tenant_settings(options, postgres))
 for file in ["recipe.py", "logins.py"] if env("LOGINS_URL") else ["recipe.py"]:
     exec(Path(file).read_text(), options)
 if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
@@ -67,6 +69,8 @@ if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
     options.update(SESSION_CACHE_ALIAS=alias, CACHES={"default": unused, alias: options["CACHES"]["default"]})
 if package := options.get("HOLDFAST_LOGINS"):
     package.update(LIMIT=int(env("LIMIT") or 0) or None, LIFETIME=int(env("MAX_AGE_S") or 0) or None)
+    if tenant := env("TENANT"):
+        package.update(USER=lambda user: f"{tenant}:{user.pk}", LIMIT=lambda user: int(env("LIMIT") or 0) or None)
     options["DEBUG"] = package["URL"] == "memory://" and not env("PRODUCTION")
 settings.configure(**{name: value for name, value in options.items() if name.isupper()})
 django.setup()
@@ -147,9 +151,19 @@ def listed(devices):
             "createdMs": round(one.created_at.timestamp() * 1000),
             "lastUsedMs": round(one.last_used_at.timestamp() * 1000),
             "isCurrent": one.is_current,
+            **({} if env("PREVIOUS") else {"isPending": one.is_pending, "isMachine": one.is_machine, "count": one.count}),
         }
         for one in devices
     ]
+
+
+async def user_of_handshake(cookie):
+    from channels.auth import AuthMiddlewareStack
+
+    async def consumer(scope, receive, send):
+        return scope["user"].username or None
+
+    return await AuthMiddlewareStack(consumer)({"type": "websocket", "headers": [(b"cookie", cookie.encode())]}, None, None)
 
 
 def act(request, action, word):
@@ -188,6 +202,32 @@ def act(request, action, word):
             session.update({auth.SESSION_KEY: str(user.pk), auth.BACKEND_SESSION_KEY: BACKEND})
             session[auth.HASH_SESSION_KEY] = user.get_session_auth_hash()
             logins.start(request)
+        case "sso":
+            auth.login(request, User.objects.get(username=word))
+            logins.start(request, is_authenticated=True)
+        case "machine":
+            logins.mark_as_machine(request)
+            auth.login(request, User.objects.get(username=word))
+        case "streamed":
+            auth.login(request, User.objects.get(username=word))
+            return StreamingHttpResponse(["{", "}"])
+        case "relogin":
+            user = User.objects.get(pk=request.user.pk)
+            auth.logout(request)
+            auth.login(request, user)
+        case "outside":
+            return reply({"user": async_to_sync(user_of_handshake)(request.headers.get("Cookie", ""))})
+        case "reset":
+            session.get("token")  # Django's own view keeps its token in the session.
+            user = User.objects.get(username=word)
+            user.set_password("reset")
+            user.save()
+        case "remove":
+            User.objects.filter(username=word).delete()
+        case "expire":
+            session.set_expiry(int(word))
+        case "destroy":
+            type(session)(word).delete()
         case "first-factor":
             session["pending"] = word
         case "second-factor":
@@ -198,6 +238,8 @@ def act(request, action, word):
             auth.update_session_auth_hash(request, request.user)
         case "impersonate":
             administrator = request.user.username
+            if "password" in request.GET and not auth.authenticate(request, username=administrator, password=request.GET["password"]):
+                return reply(status=401)
             auth.login(request, User.objects.get(username=word))
             session["administrator"] = administrator
         case "return":
@@ -212,6 +254,8 @@ def act(request, action, word):
             logins.start(request)
         case "list":
             return reply(listed(logins.devices(request)))
+        case "list-of":
+            return reply(listed(logins.devices_of(User(pk=word))))
         case "end":
             logins.end_device(request, word)
         case "others" if package:
@@ -254,6 +298,8 @@ async def act_asynchronously(request, action, word):
             await auth.alogin(request, await request.auser(), BACKEND)
         case "impersonate":
             administrator = (await request.auser()).username
+            if "password" in request.GET and not await (await request.auser()).acheck_password(request.GET["password"]):
+                return reply(status=401)
             await auth.alogin(request, await User.objects.aget(username=word))
             await request.session.aset("administrator", administrator)
         case "password":
@@ -270,7 +316,7 @@ async def act_asynchronously(request, action, word):
     return reply()
 
 
-NEED_USER = {"again", "password", "impersonate", "return", "list", "end", "others", "age", "confirm"}
+NEED_USER = {"again", "relogin", "password", "impersonate", "return", "list", "end", "others", "age", "confirm"}
 
 
 def serve(request, action, word):

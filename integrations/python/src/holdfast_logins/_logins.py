@@ -42,6 +42,13 @@ def _ttl_ms(idle_s: float) -> int:
     return math.ceil(max(idle_s, 1) * 1000 * TTL_MARGIN)
 
 
+def has_ttl_for(login: Login, idle_s: float) -> bool:
+    """Whether a check makes the records last for this long, and not much longer."""
+    return all(
+        _ttl_ms(idle_s) <= claim.ttl_ms <= _ttl_ms(idle_s * TTL_MARGIN) for claim in login.claims if claim.secret
+    )
+
+
 def _clean(header: str | None) -> str:
     # WSGI and ASGI servers decode a header's bytes as Latin-1.
     text = (header or "")[: 4 * HEADER_MAX].encode("latin-1", "ignore").decode("utf-8", "ignore")
@@ -181,7 +188,11 @@ class Logins:
         if admitted and (repeated := admitted.up_to(user)):
             for key in self._keys(admitted)[len(repeated.claims) :]:
                 self._records.delete(key)
-            return self.extend(repeated.confirmed() if is_authenticated else repeated, idle_s)
+            if is_authenticated:
+                repeated = repeated.confirmed()
+            elif repeated != admitted:
+                repeated = repeated.unconfirmed()
+            return self.extend(repeated, idle_s)
         # Without the new user's credentials, a change of the user is an impersonation.
         earlier = self.extend(admitted, idle_s).claims if admitted else ()
         claim = Claim(user, secrets.token_urlsafe(24), _ttl_ms(idle_s), 0 if earlier else time.time(), is_new=True)
@@ -202,14 +213,22 @@ class Logins:
         had already ended it, so that logging out and in again does not carry a running request past a deletion.
         """
         keys = self._keys(login)
-        # No cookie has named the user of a new claim, so none can fall back to that user's transition record.
-        transitions = [self._key("t", claim.user) for claim in login.claims if not claim.is_new]
-        existed = {key: self._records.delete(key) for key in dict.fromkeys([*transitions, *keys])}
+        # The target of an impersonation keeps her transition record, because none of her devices ends.
+        transition = self._key("t", login.claims[0].user)
+        existed = {key: self._records.delete(key) for key in dict.fromkeys([transition, *keys])}
         return None if all(existed[key] for key in keys) else login
+
+    def drop(self, login: Login) -> None:
+        """Deletes the records of a session that the framework has ended, except for a shared transition record."""
+        if keys := [key for key, claim in zip(self._keys(login), login.claims, strict=True) if claim.secret]:
+            self._records.delete_all(keys)
 
     def devices(self, user: str, current: Login | None) -> list[Device]:
         current_key = self._keys(current)[-1] if current else None
         return list_devices(self._records.rows(user, self._prefix), self._prefix, current_key)
+
+    def is_current(self, login: Login, device_id: str) -> bool:
+        return self._prefix + device_id == self._keys(login)[-1]
 
     def require_recent(self, login: Login) -> None:
         if time.time() - login.claims[-1].authenticated_at > RECENT_S:

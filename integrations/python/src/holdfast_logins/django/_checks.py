@@ -2,18 +2,21 @@
 
 from __future__ import annotations
 
+from urllib.parse import parse_qs, urlsplit
+
 from django.conf import settings
 from django.contrib.sessions.backends import cache, cached_db
 from django.core import checks
 
 from .._errors import ConfigurationError
 from ._session import WRONG_ENGINE
-from ._settings import OWN_ENGINE, get_logins, wrapped_store
+from ._settings import OWN_ENGINE, SETTING, get_logins, is_test_with_stand_in, option, wrapped_store
+from ._users import has_users_by_tenant
 
 
 def check_settings(**_: object) -> list[checks.CheckMessage]:
     messages: list[checks.CheckMessage] = []
-    if settings.SESSION_ENGINE != OWN_ENGINE:
+    if settings.SESSION_ENGINE != OWN_ENGINE and not is_test_with_stand_in():
         messages.append(checks.Error(WRONG_ENGINE, id="holdfast_logins.E001"))
     try:
         wrapped_store()
@@ -40,3 +43,39 @@ def check_cache(**_: object) -> list[checks.CheckMessage]:
         id="holdfast_logins.W001",
     )
     return [warning]
+
+
+def check_tenants(**_: object) -> list[checks.CheckMessage]:
+    if option("USER") is not None or not has_users_by_tenant():
+        return []
+    warning = checks.Warning(
+        "Each tenant has its own users, so those with the same ID see and end each other's devices in Holdfast.",
+        hint=f'Set {SETTING}["USER"] to a function that returns the tenant together with the ID, such as "acme:42".',
+        id="holdfast_logins.W002",
+    )
+    return [warning]
+
+
+def _database_of(url: object) -> tuple[object, ...] | None:
+    if not isinstance(url, str) or not url.startswith(("redis://", "rediss://")):
+        return None
+    try:
+        parts = urlsplit(url)
+        return parts.hostname, parts.port or 6379, parse_qs(parts.query).get("db", [parts.path.strip("/") or "0"])[0]
+    except ValueError:
+        return None
+
+
+def check_database(**_: object) -> list[checks.CheckMessage]:
+    database = _database_of(option("URL"))
+    # Clearing the only store of the sessions logs everybody out anyway.
+    sessions_alias = settings.SESSION_CACHE_ALIAS if option("ENGINE") == cache.__name__ else None
+    return [
+        checks.Warning(
+            f"The login records are in the database of the cache {alias!r}, so clearing it logs everybody out.",
+            hint=f'Give that cache or {SETTING}["URL"] another database. Moving the records logs everybody out once.',
+            id="holdfast_logins.W003",
+        )
+        for alias, config in settings.CACHES.items()
+        if database and alias != sessions_alias and _database_of(config.get("LOCATION")) == database
+    ]

@@ -1,0 +1,58 @@
+/** The cases that concern only Django. */
+import assert from 'node:assert/strict';
+import { until } from '../../../../test-kit/src/waiting.ts';
+import { Browser } from '../browser.ts';
+import type { Case } from '../cases/index.ts';
+import type { Site } from '../site.ts';
+
+const DAY_S = 86_400;
+
+/** Django renews a session only when it saves it. */
+async function expiry(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const laptop = await first.addDevice(ann);
+  const [key = ''] = await site.keys(ann);
+  const daysLeft = async (): Promise<number> => Math.round((await site.redis.ttl(key)) / DAY_S);
+  {
+    using watch = site.watch(ann);
+    await second.user(laptop);
+    await second.call(laptop, 'keep/book');
+    const endings = watch.commands.map((words) => words.at(-1));
+    assert.deepEqual(endings, ['KEEPTTL', 'KEEPTTL'], 'a page must cost one check, which leaves the expiry alone');
+  }
+  for (const days of [20, 1]) {
+    await second.call(laptop, `expire/${days * DAY_S}`);
+    assert.equal(await daysLeft(), days, "the record's expiry did not follow the session's");
+  }
+  await second.call(laptop, 'expire/1');
+  const isGone = async () => (await first.user(laptop)) === null && (await site.keys(ann)).length === 0;
+  await until('the session and its device have expired', isGone, 60_000);
+}
+
+async function destroyedSession(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const [laptop, phone] = [await first.addDevice(ann), await first.addDevice(ann)];
+  const [laptops] = await site.keys(ann);
+  await second.call(new Browser(), `destroy/${phone.cookies.get('sessionid')}`);
+  assert.deepEqual(await site.keys(ann), [laptops], 'a deleted session left its device behind');
+  await site.assertIn(laptop, ann, 'a deleted session ended another device');
+}
+
+/** The request that resets the password has a login of that user, which Django refuses from then on. */
+async function resetInOwnBrowser(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const laptop = await first.addDevice(ann);
+  await first.addDevice(ann);
+  await second.call(laptop, `reset/${ann.name}`);
+  await until('no device is left', async () => (await site.keys(ann)).length === 0, 20_000);
+  await site.assertOut(laptop, 'a login outlived a reset');
+}
+
+export const djangoCases: Readonly<Record<string, Case>> = {
+  expiry: { run: expiry, needs: 'tap' },
+  'destroyed-session': { run: destroyedSession },
+  'own-reset': { run: resetInOwnBrowser },
+};

@@ -1,0 +1,18 @@
+from django.db import connection
+from django_tenants.models import DomainMixin, TenantMixin
+
+
+class Tenant(TenantMixin):
+    pass
+
+
+class Domain(DomainMixin):
+    pass
+
+
+def create_tenants(*names):
+    with connection.schema_editor() as editor:
+        editor.create_model(Tenant)
+        editor.create_model(Domain)
+    for name in names:
+        Domain.objects.create(domain=f"{name}.example", tenant=Tenant.objects.create(schema_name=name))

@@ -1,0 +1,110 @@
+"""Watches the user model for right passwords, new passwords and deletions."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import wraps
+from typing import Any
+
+from django.apps import apps
+from django.contrib.auth import HASH_SESSION_KEY, get_user_model
+from django.contrib.auth.base_user import AbstractBaseUser
+from django.db import transaction
+from django.db.models.signals import post_save, pre_delete
+
+from ._context import current_context
+from ._settings import get_logins
+from ._users import record_user
+
+NEW_HASH = "_holdfast_new_hash"
+Method = Callable[..., Any]
+
+
+def _noting_success(check: Method) -> Method:
+    @wraps(check)
+    def wrapper(self: object, *args: Any, **kwargs: Any) -> Any:
+        if is_right := check(self, *args, **kwargs):
+            current_context().verified_user = self
+        return is_right
+
+    return wrapper
+
+
+def _anoting_success(check: Method) -> Method:
+    @wraps(check)
+    async def wrapper(self: object, *args: Any, **kwargs: Any) -> Any:
+        if is_right := await check(self, *args, **kwargs):
+            current_context().verified_user = self
+        return is_right
+
+    return wrapper
+
+
+def _noting_hash(setter: Method) -> Method:
+    @wraps(setter)
+    def wrapper(self: AbstractBaseUser, *args: Any, **kwargs: Any) -> Any:
+        earlier = vars(self).get("password")
+        result = setter(self, *args, **kwargs)
+        if vars(self).get("password") != earlier:
+            setattr(self, NEW_HASH, self.password)
+        return result
+
+    return wrapper
+
+
+def _password_ends_sessions(model: type) -> bool:
+    """A model with a session hash of its own may keep its sessions when the password changes."""
+    names = ("get_session_auth_hash", "_get_session_auth_hash")
+    return all(getattr(model, name, None) is getattr(AbstractBaseUser, name, None) for name in names)
+
+
+def _end_after_new_password(user: str, auth_hash: str) -> None:
+    """Spares the running request's login until the request ends, because its view may keep it valid."""
+    context = current_context()
+    sessions = [one for one in context.sessions() if one.login and one.login.up_to(user)]
+    own = min(sessions, key=lambda one: one.get(HASH_SESSION_KEY) != auth_hash, default=None)
+    get_logins().end_all(user, own.login if own is not None else None)
+
+    def end_own() -> None:
+        if own is not None and own.login and own.login.user == user and own.is_outdated_by(auth_hash):
+            get_logins().drop(own.login)
+
+    # Outside a request, nothing tells when the caller has finished with its session.
+    if context.is_request:
+        context.at_end(end_own)
+
+
+def _on_save(instance: Any, created: bool, using: str, update_fields: frozenset[str] | None, **_: object) -> None:
+    if update_fields is not None and "password" not in update_fields:
+        return
+    new_hash = vars(instance).pop(NEW_HASH, None)
+    if created or new_hash is None or new_hash != instance.password or not _password_ends_sessions(type(instance)):
+        return
+    user, auth_hash = record_user(instance), instance.get_session_auth_hash()
+    # Django has ended these logins itself, so a failure is only logged.
+    transaction.on_commit(lambda: _end_after_new_password(user, auth_hash), using, robust=True)
+
+
+def _on_delete(instance: Any, using: str, **_: object) -> None:
+    user = record_user(instance)
+    transaction.on_commit(lambda: get_logins().end_all(user), using, robust=True)
+
+
+def watch_accounts() -> None:
+    user_model = get_user_model()
+    # No signal tells of a right password. Tools for impersonation also call `authenticate`, or set `backend`.
+    wrappers = {
+        "check_password": _noting_success,
+        "acheck_password": _anoting_success,
+        "set_password": _noting_hash,
+        "set_unusable_password": _noting_hash,
+    }
+    for name, wrap in wrappers.items():
+        if hasattr(user_model, name):
+            setattr(user_model, name, wrap(getattr(user_model, name)))
+    # A signal's sender can be a proxy model. A receiver for all senders would slow down every bulk deletion.
+    for model in apps.get_models():
+        if issubclass(model, user_model):
+            post_save.connect(_on_save, model)
+        if model._meta.concrete_model is user_model._meta.concrete_model:
+            pre_delete.connect(_on_delete, model)

@@ -1,0 +1,74 @@
+"""What the running request has done so far. Django's hooks on users and sessions get no request to keep that in."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from contextvars import ContextVar
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any
+from weakref import WeakValueDictionary
+
+from django.core.signals import request_finished, request_started
+from django.dispatch import receiver
+
+from .._errors import LoginsError
+from .._logins import logger
+
+if TYPE_CHECKING:
+    from ._session import CheckedSession
+
+
+@dataclass
+class Context:
+    is_request: bool = False
+    """False in a job, a test or a WebSocket."""
+    verified_user: Any = None
+    """The object whose `check_password` has last succeeded."""
+    authenticated_id: str | None = None
+    """The primary key of a verified user whom Channels has logged in. The record follows when the session is saved."""
+    _sessions: WeakValueDictionary[int, CheckedSession] = field(default_factory=WeakValueDictionary)
+    _last_steps: list[Callable[[], None]] = field(default_factory=list)
+
+    def add_session(self, session: CheckedSession) -> None:
+        self._sessions[id(session)] = session
+
+    def sessions(self) -> list[CheckedSession]:
+        """The sessions that have had a login, oldest first."""
+        return [session for reference in self._sessions.valuerefs() if (session := reference()) is not None]
+
+    def at_end(self, step: Callable[[], None]) -> None:
+        """Runs the step after the response, and at once outside a request."""
+        if self.is_request:
+            self._last_steps.append(step)
+        else:
+            step()
+
+    def finish(self) -> None:
+        self.is_request = False
+        for step in self._last_steps:
+            try:
+                step()
+            except LoginsError:
+                logger.exception("A login that Django has ended stays in the list of devices until it expires.")
+
+
+_context: ContextVar[Context | None] = ContextVar("holdfast_logins", default=None)
+
+
+def current_context() -> Context:
+    context = _context.get()
+    if context is None:
+        _context.set(context := Context())
+    return context
+
+
+@receiver(request_started)
+def _start(**_: object) -> None:
+    _context.set(Context(is_request=True))
+
+
+@receiver(request_finished)
+def _finish(**_: object) -> None:
+    context = current_context()
+    _context.set(None)
+    context.finish()
