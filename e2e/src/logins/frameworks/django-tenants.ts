@@ -35,7 +35,7 @@ export async function realTenants(site: Site): Promise<void> {
   await using _postgres = await startPostgres(directory.path);
   const { workspace, settings } = (await site.pair())[0].instance;
   const plain: Framework = { ...site.framework, env: { POSTGRES: directory.path } };
-  const named: Framework = { ...plain, files: { ...plain.files, 'logins.py': ['django-logins', 'django-tenants'] } };
+  const named: Framework = { ...plain, env: { ...plain.env, FURTHER_SETTINGS: 'tenants.py' } };
   const PREFIX = site.prefix.replace(':', 'd:');
   await using old = await App.spawn(plain, workspace, { ...settings, LOGINS_URL: '' });
   await using unnamed = await App.spawn(plain, workspace, { ...settings, PREFIX });

@@ -25,6 +25,8 @@ function variant(engine: string, env: Record<string, string> = {}): Variant {
     files: {
       'recipe.py': ['django'],
       'logins.py': ['django-logins'],
+      'tenants.py': ['django-tenants'],
+      'flows.py': ['django-sso', 'django-machine'],
       'views.py': ['django-devices'],
       'devices.html': ['django-devices-template'],
     },

@@ -68,7 +68,12 @@ export const coreRemovals: readonly Removal[] = [
     'if self.check(login):\n            return login\n        is_allowed = ',
   ),
   inCore('rule-6', 'recent authentication', 'authenticated_at > RECENT_S', 'authenticated_at > math.inf'),
-  inCore('rule-7', "the administrator's record", 'self._records.check(checks)', 'self._records.check(checks[-1:])'),
+  inCore(
+    'rule-7',
+    "the administrator's record",
+    'return self._records.check(checks)',
+    'return self._records.check(checks[-1:])',
+  ),
   inCore('rule-10', 'clean headers', 'agent = _clean(agent)', 'agent = agent or ""'),
   inCore(
     'rule-11',

@@ -62,7 +62,7 @@ if has_allauth:
     options.update(ACCOUNT_RATE_LIMITS=False, ACCOUNT_EMAIL_VERIFICATION="none", MFA_TOTP_TOLERANCE=1)
 if postgres := env("POSTGRES"):
     options.update(import_module("django_tenant_site").tenant_settings(options, postgres))
-for file in ["recipe.py", "logins.py"] if env("LOGINS_URL") else ["recipe.py"]:
+for file in ["recipe.py", "logins.py", *env("FURTHER_SETTINGS", "").split()] if env("LOGINS_URL") else ["recipe.py"]:
     exec(Path(file).read_text(), options)
 if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
     unused = {"BACKEND": "django.core.cache.backends.dummy.DummyCache"}
@@ -203,11 +203,9 @@ def act(request, action, word):
             session[auth.HASH_SESSION_KEY] = user.get_session_auth_hash()
             logins.start(request)
         case "sso":
-            auth.login(request, User.objects.get(username=word))
-            logins.start(request, is_authenticated=True)
+            import_module("flows").log_in_verified(request, User.objects.get(username=word))
         case "machine":
-            logins.mark_as_machine(request)
-            auth.login(request, User.objects.get(username=word))
+            import_module("flows").log_in_machine(request, User.objects.get(username=word))
         case "streamed":
             auth.login(request, User.objects.get(username=word))
             return StreamingHttpResponse(["{", "}"])
