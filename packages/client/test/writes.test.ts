@@ -138,6 +138,7 @@ describe('writes of a client', () => {
 
 describe('bulk deletion', () => {
   const unsupported = { code: 'NOT_SUPPORTED', problem: 'the cluster runs version 3' } as const;
+  const noEvents = { answer: { events: [], next: { revision: 1, order: 0 } } };
   afterEach(closeAll);
 
   /** A node with sessions whose revisions change under the first deletion. */
@@ -157,6 +158,7 @@ describe('bulk deletion', () => {
         return { answer: { items, cursor: ids.length > pageSize ? (page.at(-1) ?? null) : null } };
       }
       if (request.type === 'revoke-sessions') return unsupported;
+      if (request.type === 'watch') return noEvents;
       if (request.type === 'delete-by-user') return { answer: { deleted: 2, left: revisions.size } };
       assert.ok(request.type === 'delete-unchanged');
       for (const i of changes) revisions.set(`s${String(i).padStart(4, '0')}`, 1_000_000);
@@ -193,6 +195,7 @@ describe('bulk deletion', () => {
     let there = ['old'];
     node.decide = ({ request }) => {
       if (request.type === 'revoke-sessions') return unsupported;
+      if (request.type === 'watch') return noEvents;
       if (request.type === 'list') {
         const items = there.map((id) => ({ id, data: null, metadata }));
         if (there[0] === 'old') there = ['new'];
@@ -265,6 +268,7 @@ describe('bulk deletion', () => {
     let items = [{ id: 'busy', data: null, metadata }];
     node.decide = ({ request }) => {
       if (request.type === 'revoke-sessions') return unsupported;
+      if (request.type === 'watch') return noEvents;
       if (request.type === 'list') return { answer: { items, cursor: null } };
       if (request.type === 'delete-unchanged') return { answer: { deleted: 0, changed: 1, left: 0 } };
       items = [];

@@ -114,6 +114,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.openBackupsMax': ABANDONED,
   'sessions.backupHoldMs': ABANDONED,
   'sessions.restoreIdleMs': ABANDONED,
+  'client.deletionPageItems': { workload: 'iterators' },
   'client.balanceMs': { workload: 'strings', proxies: 1 },
   'proxy.tokenGraceMs': PROXIED_TOKENS,
   'proxy.credentialChecks': PROXIED_TOKENS,

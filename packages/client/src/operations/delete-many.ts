@@ -8,13 +8,11 @@ import {
   invalid,
   isRequestError,
   type ListFilter,
-  limits,
   mayBeApplied,
-  type Operation,
-  type Request,
   RequestError,
 } from '@holdfast/protocol';
 import type { RequestOptions } from '../options.ts';
+import { type Deletion, deleteInPasses, type Executor, hasCode } from './deletion-passes.ts';
 
 export interface DeleteManyOptions extends Omit<RequestOptions, 'requestId'> {
   /** Called after each batch with the number of sessions deleted so far. */
@@ -32,17 +30,6 @@ interface Steps extends DeleteMatchingOptions {
   /** Tells the audit log of a filter that no command has named. It never rejects. */
   readonly report?: (report: DeletionReportQuery) => Promise<void>;
 }
-
-interface Executor {
-  execute<O extends Operation>(request: Extract<Request, { type: O }>, options?: RequestOptions): Promise<Answers[O]>;
-}
-
-/** The maximum number of passes over the list. A session that changed during one pass is retried in the next. */
-const PASSES_MAX = 20;
-/** The first passes delete a session only if it is unchanged since it was listed. Later passes may skip that check. */
-const GUARDED_PASSES = 2;
-/** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
-const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag', 'createdBefore', 'createdAfter'];
 
 /**
  * Deletes sessions, in several commands if they hold more data than one may remove. `requestId` applies to the first
@@ -96,8 +83,8 @@ function checkDeletionFilter(filter: ListFilter): void {
 
 /**
  * If the filter has only a user and an optional prefix, one command deletes the sessions. Other filters, and any
- * sessions that the command leaves, are handled by listing and deleting until nothing matches. Sessions created
- * meanwhile are also deleted if a pass lists them.
+ * sessions that the command leaves, are handled by listing and deleting, which also finds a session that gets a new ID
+ * meanwhile. Sessions created meanwhile are deleted only if a pass lists them.
  * @throws {RequestError} CONFLICT when sessions changed faster than they could be deleted
  */
 export async function deleteMatching(
@@ -138,49 +125,22 @@ async function deleteInSteps(
   { except, beforeListing, ...each }: Omit<Steps, 'onProgress' | 'report'>,
   count: (deleted: number) => void,
 ): Promise<void> {
+  let deleteAtOnce: Deletion['deleteAtOnce'];
   if (isRevocation(filter, except)) {
     const { user, prefix = '' } = filter;
-    const { deleted, left } = await revoke(client, user, prefix, each);
-    if (deleted > 0) count(deleted);
+    const revokeAndCount = async (): Promise<Answers['delete']> => {
+      const response = await revoke(client, user, prefix, each);
+      if (response.deleted > 0) count(response.deleted);
+      return response;
+    };
+    const { deleted, left } = await revokeAndCount();
     // If nothing matched, the prefix may be outside the scope of the client's access token. Only `list` reports that
     // (as FORBIDDEN), so continue with the listing below.
     if (left === 0 && (deleted > 0 || prefix === '')) return;
     if (left > 0) await beforeListing?.(each);
+    deleteAtOnce = async () => (await revokeAndCount()).left === 0;
   } else await beforeListing?.(each);
-  const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
-  for (let pass = 0; ; pass += 1) {
-    // A guarded pass skips sessions that changed since they were listed, so a constantly saved session would never be
-    // deleted. Later passes drop the guard, unless a save could change whether a session matches the filter.
-    const isGuarded = pass < GUARDED_PASSES || !isByLabels;
-    let missed: string | undefined;
-    let cursor: string | null = null;
-    do {
-      const query = { type: 'list', filter, limit: limits.idsPerCommandMax, cursor } as const;
-      const page: Answers['list'] = await client.execute<'list'>(query, each);
-      cursor = page.cursor;
-      const items = page.items.filter(({ id }) => !except?.(id));
-      const sessions = items.map(({ id, metadata }) => ({ id, revision: metadata.revision }));
-      for (let left = sessions.length; left > 0; ) {
-        const response = await counted(deleteListed(client, sessions.slice(-left), isGuarded, each), 0);
-        // A session that was not deleted may have changed or moved to a new ID, so another pass is needed.
-        if (response.deleted < left - response.left) missed = sessions[0]?.id;
-        left = response.left;
-        count(response.deleted);
-      }
-    } while (cursor !== null);
-    if (missed === undefined) return;
-    if (pass === PASSES_MAX - 1) throw new RequestError({ code: 'CONFLICT', id: missed, currentRevision: null });
-  }
-}
-
-function deleteListed(
-  client: Executor,
-  sessions: readonly { readonly id: string; readonly revision: number }[],
-  isGuarded: boolean,
-  options: RequestOptions,
-): Promise<Answers['delete']> {
-  if (isGuarded) return client.execute<'delete-unchanged'>({ type: 'delete-unchanged', sessions }, options);
-  return client.execute<'delete'>({ type: 'delete', ids: sessions.map(({ id }) => id) }, options);
+  await deleteInPasses({ client, filter, except, options: each, count, deleteAtOnce });
 }
 
 /**
@@ -204,12 +164,12 @@ async function revoke(
 }
 
 /** Treats RESULT_DROPPED (applied, but the count is lost) as 0 deletions, so that the caller lists what remains. */
-async function counted(step: Promise<Answers['delete']>, left = 1): Promise<Answers['delete']> {
+async function counted(step: Promise<Answers['delete']>): Promise<Answers['delete']> {
   try {
     return await step;
   } catch (error) {
     if (!hasCode(error, 'RESULT_DROPPED')) throw error;
-    return { deleted: 0, left };
+    return { deleted: 0, left: 1 };
   }
 }
 
@@ -224,8 +184,4 @@ function failAfter(deleted: number): (error: unknown) => never {
     const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${deleted}`;
     throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
   };
-}
-
-function hasCode(error: unknown, code: FailureCode): error is RequestError {
-  return isRequestError(error) && error.code === code;
 }

@@ -30,6 +30,19 @@ export const requestBugs: readonly PlantedBug[] = [
     foundBy: ['events match changes', ...wrongReplies],
   },
   {
+    name: 'a deletion trusts a list of several pages',
+    source: 'found on a real cluster',
+    breaks: 'a session that gets an ID behind the cursor survives a deletion that reports success',
+    patches: [
+      {
+        file: 'packages/client/src/operations/deletion-passes.ts',
+        find: '      isOnePage = false;\n',
+        replace: '',
+      },
+    ],
+    foundBy: ['iterations omit nothing'],
+  },
+  {
     name: 'proxy: two layers retry a write',
     source: 'only the layer that keeps the request ID may retry',
     breaks: 'a write whose outcome the native client cannot learn is sent again under a new ID, and applied twice',

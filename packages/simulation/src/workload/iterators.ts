@@ -15,6 +15,9 @@ import type { Scenario } from './scenario.ts';
 const PREFIX = 'iterated:';
 const USER = 'iris';
 const KEYS = 12;
+const MOVING_PREFIX = 'moving:';
+const MOVING_USER = 'moe';
+const MOVES_MAX = 30;
 /** The deadline for watches to catch up, counted after the faults have ended. */
 const DELIVERY_MS = 20_000;
 const INVARIANT = 'iterations omit nothing';
@@ -27,6 +30,7 @@ export class Iterators implements Scenario {
   readonly #target: RedisTarget;
   readonly #watches = new Set<ReturnType<NativeClient['watch']>>();
   #isOver = false;
+  #rounds = 0;
 
   constructor(world: World, machines: readonly Machine[], random: Random) {
     this.#world = world;
@@ -50,6 +54,7 @@ export class Iterators implements Scenario {
       repeat((client) => Promise.all(Array.from({ length: KEYS / 2 }, () => outcomeOf(this.#store(client))))),
       repeat((client) => (this.#random.chance(0.6) ? this.#list(client) : this.#delete(client))),
       repeat(() => this.#scan()),
+      repeat((client) => this.#deleteMoving(client)),
     ]);
   }
 
@@ -128,6 +133,38 @@ export class Iterators implements Scenario {
     const endWindow = beginWindow(this.#world);
     await (filter === null ? client.deleteByUser(USER) : client.deleteMatching(filter));
     this.#checkNoneOmitted(`a deletion of ${show(filter ?? USER)}`, [], endWindow());
+  }
+
+  /** Deletes sessions in bulk while some of them get new IDs, and checks that none survives under any ID. */
+  async #deleteMoving(client: NativeClient): Promise<void> {
+    const { model } = this.#world;
+    const round = this.#rounds++;
+    const [prefix, user] = [`${MOVING_PREFIX}${round}:`, `${MOVING_USER}${round}`];
+    const ids = Array.from({ length: KEYS }, (_, at) => `${prefix}${at}`);
+    await Promise.all(ids.map((id) => client.store(id, 1, { user })));
+    const spared = ids.slice(0, this.#random.pick([0, KEYS / 2]));
+    let isDeleting = true;
+    const move = async (first: string): Promise<void> => {
+      for (let [id, step] = [first, 0]; isDeleting && step < MOVES_MAX; step += 1) {
+        const next = `${first}.${step}`;
+        if ((await client.regenerate(id, next)) === undefined) return;
+        id = next;
+      }
+    };
+    const moves = ids.slice(-this.#random.pick([1, 3])).map((id) => outcomeOf(move(id)));
+    const filter = this.#random.pick([{ prefix }, { prefix, createdAfter: 0 }, { user }]);
+    const endWindow = beginWindow(this.#world);
+    try {
+      await client.deleteMatching(filter, spared.length === 0 ? {} : { except: (id) => spared.includes(id) });
+      const survivor = [...model.history.at(endWindow().to).ids()].find(
+        (id) => id.startsWith(prefix) && !spared.includes(id),
+      );
+      if (survivor !== undefined) throw new Violation(INVARIANT, `a deletion of ${show(filter)} omits ${survivor}`);
+    } finally {
+      isDeleting = false;
+      await Promise.all(moves);
+    }
+    if (spared.length > 0) await client.delete(spared);
   }
 
   /** Checks that KEYS or SCAN omits no key, even if the cursor moves to another node or proxy. */
