@@ -40,6 +40,7 @@ export const requestBugs: readonly PlantedBug[] = [
         replace: '',
       },
     ],
+    options: { workload: 'iterators', nodes: 3, seconds: 2, thresholds: ['client.deletionPageItems'] },
     foundBy: ['iterations omit nothing'],
   },
   {

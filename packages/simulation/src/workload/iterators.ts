@@ -153,12 +153,13 @@ export class Iterators implements Scenario {
     };
     const moves = ids.slice(-this.#random.pick([1, 3])).map((id) => outcomeOf(move(id)));
     const filter = this.#random.pick([{ prefix }, { prefix, createdAfter: 0 }, { user }]);
-    const endWindow = beginWindow(this.#world);
     try {
       await client.deleteMatching(filter, spared.length === 0 ? {} : { except: (id) => spared.includes(id) });
-      const survivor = [...model.history.at(endWindow().to).ids()].find(
-        (id) => id.startsWith(prefix) && !spared.includes(id),
-      );
+      const state = model.history.at();
+      // A session that a restore has brought back has no event.
+      const survivor = model.events.findLast(
+        ({ id, revision }) => id.startsWith(prefix) && !spared.includes(id) && state.get(id)?.revision === revision,
+      )?.id;
       if (survivor !== undefined) throw new Violation(INVARIANT, `a deletion of ${show(filter)} omits ${survivor}`);
     } finally {
       isDeleting = false;
