@@ -1,32 +1,38 @@
 // Express with the manual's files in the working directory, whose libraries it uses. An account's ID is its name.
 // `AUTHENTICATION=passport` replaces its own login. With `RESAVE=true`, every request saves its session.
+// `ADD_ONS` is described in express-add-ons.mjs.
 import { createRequire } from 'node:module';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 
-const { AUTHENTICATION, LIFETIME_S, LOGINS_URL, PORT, PREFIX, RESAVE } = process.env;
+const { ADD_ONS, AUTHENTICATION, DISABLE_TOUCH, LIFETIME_S, LOGINS_URL, PORT, PREFIX, RESAVE, TENANT } = process.env;
 const REMEMBER_MS = 30 * 86_400_000;
 const require = createRequire(resolve('recipe.mjs'));
+const recipe = await import(resolve('recipe.mjs'));
+if (DISABLE_TOUCH) recipe.store.disableTouch = true;
 const { logins } = LOGINS_URL ? await import(resolve('logins.mjs')) : {};
+const lastingId = (id) => (TENANT ? `${TENANT}:${id}` : id);
 
 if (process.argv[2] === 'transition') {
-  await logins.beginTransition(process.argv.slice(3), REMEMBER_MS / 1_000);
+  await logins.beginTransition(process.argv.slice(3).map(lastingId), REMEMBER_MS / 1_000, {
+    tenant: TENANT || undefined,
+  });
   process.exit();
 }
 
-const recipe = await import(resolve('recipe.mjs'));
 const call = (object, method, ...words) => promisify(object[method]).call(object, ...words);
 const app = require('express')().set('trust proxy', 'loopback');
 app.get('/count/:name', (req, res, next) => recipe.client.incr(req.params.name).then((count) => res.json(count), next));
-app.use(
-  require('express-session')({
-    store: recipe.store,
-    secret: 'keyboard cat',
-    resave: RESAVE === 'true',
-    saveUninitialized: false,
-    cookie: LIFETIME_S ? { maxAge: LIFETIME_S * 1_000 } : {},
-  }),
-);
+const sessions = require('express-session')({
+  store: recipe.store,
+  secret: 'keyboard cat',
+  resave: RESAVE === 'true',
+  saveUninitialized: false,
+  cookie: LIFETIME_S ? { maxAge: LIFETIME_S * 1_000 } : {},
+});
+const addOns = ADD_ONS && (await import('./express-add-ons.mjs'));
+if (addOns) app.use('/compressed-first', require('compression')());
+app.use(sessions);
 if (logins) app.use(logins);
 
 const own = {
@@ -72,6 +78,11 @@ function userOf(req) {
   return auth.userOf(req);
 }
 
+/** The manual's line for a login that has checked its user's credentials. */
+const startAuthenticated = (req) => req.logins?.start({ isAuthenticated: true });
+const listed = (devices) => devices.map((one) => ({ ...one, createdMs: +one.createdAt, lastUsedMs: +one.lastUsedAt }));
+const endAll = (_req, id) => logins.endAll(lastingId(id));
+
 const routes = {
   ''(req) {
     const { cart, message } = req.session;
@@ -82,6 +93,27 @@ const routes = {
   async login(req, id, res) {
     await auth.logInByPassword(req, res, id);
     if (req.query.remember) req.session.cookie.maxAge = REMEMBER_MS;
+    await startAuthenticated(req);
+  },
+  async sso(req, id) {
+    await auth.logIn(req, id);
+    await startAuthenticated(req);
+  },
+  machine(req, id) {
+    req.logins.markAsMachine();
+    return auth.logIn(req, id);
+  },
+  async streamed(req, id, res) {
+    await auth.logIn(req, id);
+    res.type('json').write('{');
+    await new Promise(setImmediate);
+    res.end('}');
+  },
+  async relogin(req) {
+    const id = userOf(req);
+    await auth.logOut(req);
+    if (!req.session) req.sessionStore.generate(req);
+    await auth.logIn(req, id);
   },
   async logout(req, message) {
     if (!message) return auth.logOut(req);
@@ -120,11 +152,15 @@ const routes = {
     return { user: req.user.id };
   },
   'odd-user': (req) => auth.logIn(req, { id: 1 }),
-  list: async (req) =>
-    (await req.logins.devices()).map((one) => ({ ...one, createdMs: +one.createdAt, lastUsedMs: +one.lastUsedAt })),
+  list: async (req) => listed(await req.logins.devices()),
+  'list-of': async (_req, id) => listed(await logins.devicesOf(lastingId(id))),
   end: (req, id) => req.logins.end(id),
   others: (req) => (logins ? req.logins.endOthers() : recipe.logOutOtherDevices(req)),
-  'end-all': (_req, id) => logins.endAll(id),
+  'end-all': endAll,
+  reset: endAll,
+  remove: endAll,
+  inspect: async (_req, id) => ({ isFound: Boolean(await recipe.store.get(id)) }),
+  destroy: (_req, id) => recipe.store.destroy(id),
   age(req) {
     req.session[`holdfast:${PREFIX}`].authenticatedMs -= 660_000;
   },
@@ -132,12 +168,14 @@ const routes = {
 };
 
 if (logins) app.use((await import(resolve('devices.mjs'))).devices);
+if (addOns) app.use(addOns.loginRoutes(require, auth.logIn));
 app.use(async (req, res, next) => {
   const [, route, argument] = req.path.split('/');
   if (!Object.hasOwn(routes, route)) return next();
   try {
     if (req.query.gate) await fetch(req.query.gate);
-    res.json((await routes[route](req, argument, res)) ?? {});
+    const reply = await routes[route](req, argument, res);
+    if (route !== 'streamed') res.json(reply ?? {});
   } catch (error) {
     next(error);
   }
@@ -145,4 +183,16 @@ app.use(async (req, res, next) => {
 app.use((error, req, res, _next) => {
   if (!res.headersSent) res.status(error.status ?? 503).json({ user: auth.userOf(req) ?? null, error: String(error) });
 });
-app.listen(Number(PORT), '127.0.0.1');
+const server = app.listen(Number(PORT), '127.0.0.1');
+
+const userIn = (session) => session?.passport?.user ?? session?.userId ?? null;
+if (addOns) addOns.serveSocketIo(require, server, sessions, userIn);
+server.on('upgrade', (req, socket, head) => {
+  if (req.url !== '/outside') return;
+  sessions(req, {}, () =>
+    new (require('ws').WebSocketServer)({ noServer: true }).handleUpgrade(req, socket, head, (opened) => {
+      opened.send(JSON.stringify({ user: userIn(req.session) }));
+      opened.close();
+    }),
+  );
+});

@@ -35,28 +35,57 @@ export function sendThrough(redisClient: RedisClient): Send {
 export function sendTo(url: string): Send {
   if (!URL.canParse(url) || !/^rediss?:/.test(url))
     throw misconfigured('the URL must look like redis://:TOKEN@127.0.0.1:6379, or be memory://.');
-  let connection: Promise<Send> | undefined;
-  const connect = async (): Promise<Send> => {
+  let connection: OwnConnection | undefined;
+  return (...words) => {
+    if (!connection?.isUsable) connection = new OwnConnection(url);
+    const used = connection;
+    // A connection that a firewall or a dead host has silenced reports no error, while a new one may work.
+    return withTimeout(used.send(words), () => used.close());
+  };
+}
+
+interface OwnClient {
+  readonly isOpen: boolean;
+  sendCommand(words: string[]): Promise<unknown>;
+  /** node-redis 4 has only `disconnect`. */
+  destroy?(): void;
+  disconnect(): Promise<void>;
+}
+
+class OwnConnection {
+  readonly #connected: Promise<OwnClient>;
+  #client: OwnClient | undefined;
+  #isClosed = false;
+
+  constructor(url: string) {
+    this.#connected = this.#connect(url);
+    this.#connected.catch(() => this.close());
+  }
+
+  get isUsable(): boolean {
+    return !this.#isClosed && this.#client?.isOpen !== false;
+  }
+
+  async send(words: string[]): Promise<unknown> {
+    return (await this.#connected).sendCommand(words);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    if (!this.#client?.isOpen) return;
+    if (this.#client.destroy) this.#client.destroy();
+    else this.#client.disconnect().catch(() => {});
+  }
+
+  async #connect(url: string): Promise<OwnClient> {
     const { createClient } = await nodeRedis();
     const client = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => {});
     // Only a running command's timer keeps the process alive.
     client.unref();
+    this.#client = client;
     await client.connect();
-    const own = connection;
-    return (...words) => {
-      if (client.isOpen) return client.sendCommand(words);
-      if (connection === own) connection = undefined;
-      return send(...words);
-    };
-  };
-  const send: Send = async (...words) => {
-    connection ??= connect().catch((error: unknown) => {
-      connection = undefined;
-      throw error;
-    });
-    return (await connection)(...words);
-  };
-  return guarded(send);
+    return client;
+  }
 }
 
 async function nodeRedis() {
@@ -69,11 +98,16 @@ async function nodeRedis() {
 }
 
 function guarded(send: Send): Send {
-  return (...words) =>
-    new Promise((resolve, reject) => {
-      const fail = (error: unknown): void => reject(explained(error));
-      const reply = send(...words);
-      const timer = setTimeout(() => fail(new Error(`no reply within ${TIMEOUT_MS / 1_000} s`)), TIMEOUT_MS);
-      reply.then(resolve, fail).then(() => clearTimeout(timer));
-    });
+  return (...words) => withTimeout(send(...words));
+}
+
+function withTimeout(reply: Promise<unknown>, onTimeout?: () => void): Promise<unknown> {
+  return new Promise((resolve, reject) => {
+    const fail = (error: unknown): void => reject(explained(error));
+    const timer = setTimeout(() => {
+      fail(new Error(`no reply within ${TIMEOUT_MS / 1_000} s`));
+      onTimeout?.();
+    }, TIMEOUT_MS);
+    reply.then(resolve, fail).then(() => clearTimeout(timer));
+  });
 }

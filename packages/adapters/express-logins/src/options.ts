@@ -1,27 +1,42 @@
-import type { SessionData } from 'express-session';
+import type { IncomingMessage } from 'node:http';
+import type { SessionData, Store } from 'express-session';
 import type { RedisClient } from './connection.ts';
 import { misconfigured } from './errors.ts';
+
+export type SessionStore = Pick<Store, 'get' | 'set' | 'destroy' | 'regenerate' | 'createSession'>;
 
 export interface LoginsOptions {
   /** The proxy's URL, such as `redis://:TOKEN@127.0.0.1:6379`, which needs the package `redis`, or `memory://` for tests. */
   readonly url?: string | undefined;
   /** In place of `url`: a standalone or cluster client of node-redis or ioredis. */
   readonly client?: RedisClient | undefined;
-  /** Begins the keys of this application, such as `shop:`. No other application or guard may use it. */
+  /** Begins the keys of this application, such as `shop:`. Only applications that share their sessions may share it. */
   readonly prefix: string;
-  /** Finds the ID of a session's user, which is text or an integer. Default: `session.passport?.user ?? session.userId`. */
+  /**
+   * The store that express-session uses. The package replaces some of its methods, so that sockets and other readers get no session whose
+   * login has ended. Without this option, that begins only at the process's first request.
+   */
+  readonly store?: SessionStore | undefined;
+  /**
+   * Finds the lasting ID of a session's user, which is text or an integer, such as `tenant:42`.
+   * Default: `session.passport?.user ?? session.userId`.
+   */
   readonly user?: ((session: SessionData) => unknown) | undefined;
-  /** How many devices a user may have. A further login ends the least recently used one. */
-  readonly limit?: number | undefined;
+  /**
+   * How many devices a user may have, or a function that finds that number at a login. A further device ends the least recently used one.
+   */
+  readonly limit?: number | ((session: SessionData) => number | undefined | Promise<number | undefined>) | undefined;
   /** A login ends this many seconds after it began, even if it is in use. */
   readonly lifetime?: number | undefined;
   /** For how many seconds the store keeps an idle session whose cookie has no expiry. Default: one day. */
   readonly ttl?: number | undefined;
+  /** Is called when the package has given a session a new ID, as `endOthers` does, for an application that keeps a list of IDs. */
+  readonly onRegenerate?: ((req: IncomingMessage, previousId: string) => unknown) | undefined;
   /** Gets the reason for each refused request, and warnings. Default: `console.warn`. */
   readonly log?: ((message: string) => void) | undefined;
 }
 
-const names = ['url', 'client', 'prefix', 'user', 'limit', 'lifetime', 'ttl', 'log'];
+const names = ['url', 'client', 'prefix', 'store', 'user', 'limit', 'lifetime', 'ttl', 'onRegenerate', 'log'];
 
 export function checkOptions(options: LoginsOptions): void {
   const unknown = Object.keys(options ?? {}).find((name) => !names.includes(name));
@@ -30,10 +45,17 @@ export function checkOptions(options: LoginsOptions): void {
     throw misconfigured("the option prefix is required. Use your application's name, as in 'shop:'.");
   if ((options.url === undefined) === (options.client === undefined))
     throw misconfigured('give either the option url or the option client.');
-  for (const name of ['limit', 'lifetime', 'ttl'] as const) {
-    if (options[name] !== undefined) checkPositive(`the option ${name}`, options[name]);
+  if (options.store !== undefined && typeof options.store?.createSession !== 'function')
+    throw misconfigured('the option store must be the store that you give to express-session.');
+  const { limit, lifetime, ttl } = options;
+  for (const [name, value] of Object.entries({
+    limit: typeof limit === 'function' ? undefined : limit,
+    lifetime,
+    ttl,
+  })) {
+    if (value !== undefined) checkPositive(`the option ${name}`, value);
   }
-  for (const name of ['user', 'log'] as const) {
+  for (const name of ['user', 'onRegenerate', 'log'] as const) {
     if (options[name] !== undefined && typeof options[name] !== 'function')
       throw misconfigured(`the option ${name} must be a function.`);
   }
@@ -41,6 +63,12 @@ export function checkOptions(options: LoginsOptions): void {
 
 export function checkPositive(what: string, value: number): void {
   if (!Number.isSafeInteger(value) || value < 1) throw misconfigured(`${what} must be a positive integer.`);
+}
+
+export async function limitOf(session: SessionData, { limit }: LoginsOptions): Promise<number | undefined> {
+  const found = (typeof limit === 'function' ? await limit(session) : limit) ?? undefined;
+  if (found !== undefined) checkPositive('the result of the option limit', found);
+  return found;
 }
 
 /** An object would make all users `[object Object]`, so that each could end the others' logins. */

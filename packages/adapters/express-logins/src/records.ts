@@ -1,6 +1,7 @@
 /** The keys and commands of docs/reference/login-records.md. Nothing here knows Express. */
 import { createHash, randomBytes } from 'node:crypto';
 import type { Send } from './connection.ts';
+import { type Device, deviceOf, folded, groupOf, type Row } from './devices.ts';
 import { misconfigured } from './errors.ts';
 import { type LoginsOptions, userIdOf } from './options.ts';
 
@@ -11,31 +12,33 @@ export interface Login {
   readonly isImpersonation?: boolean;
 }
 
-export interface Device {
-  /** Identifies the device for `end`. It is no credential, so a page may show it. */
-  readonly id: string;
-  /** `transition` stands for all of the user's logins from before the package. */
-  readonly kind: 'device' | 'impersonation' | 'transition';
-  /** Such as `Firefox on Windows`. Like `agent` and `address`, it can be empty, and a page must escape it. */
-  readonly label: string;
-  /** The `User-Agent` header of the login. */
-  readonly agent: string;
-  readonly address: string;
-  readonly createdAt: Date;
-  readonly lastUsedAt: Date;
-  readonly isCurrent: boolean;
+export interface NewLogin {
+  readonly user: string;
+  readonly kind: 'browser' | 'machine' | 'impersonation';
+  readonly limit: number | undefined;
+  readonly ttlMs: number;
+  readonly agent: string | undefined;
+  readonly address: string | undefined;
 }
 
-type Row = readonly [key: string, createdMs: number, usedMs: number, value: string | null, label: string | null];
+/** A use counts as the device's access, and makes a pending login a device. A look changes nothing. */
+export type CheckKind = 'use' | 'use, keeping the expiry' | 'look';
 
 const HEADER_LENGTH_MAX = 256;
 /** A check skips its write until the expiry would move by 1%. */
 const TTL_MARGIN = 1.02;
 const TRANSITION_BATCH = 100;
+/** For this long after a proxy has rejected `KEEPTTL`, checks omit it, so that a page still costs one command. */
+const OLD_PROXY_MS = 60_000;
 
 const newSecret = (): string => randomBytes(24).toString('base64url');
 const withMargin = (ttlMs: number): string => `${Math.ceil(ttlMs * TTL_MARGIN)}`;
-const cleaned = (header = ''): string => header.slice(0, HEADER_LENGTH_MAX).replaceAll(/[\p{Cc}\p{Cs}]/gu, '');
+
+/** Node.js decodes a header as Latin-1, but browsers send UTF-8. */
+function cleaned(header = ''): string {
+  const text = Buffer.from(header.slice(0, 4 * HEADER_LENGTH_MAX), 'latin1').toString();
+  return [...text.replaceAll(/[\p{Cc}\ufffd]/gu, '')].slice(0, HEADER_LENGTH_MAX).join('');
+}
 
 export function idOf({ user, secret, isImpersonation }: Login): string {
   const letter = secret === undefined ? 't' : isImpersonation ? 'i' : 'd';
@@ -43,20 +46,11 @@ export function idOf({ user, secret, isImpersonation }: Login): string {
   return letter + hash.digest('hex').slice(0, 31);
 }
 
-function detailsOf(value: string | null): Pick<Device, 'agent' | 'address'> {
-  try {
-    const { agent, address } = JSON.parse(value ?? '');
-    return { agent: String(agent ?? ''), address: String(address ?? '') };
-  } catch {
-    // Somebody else's value must not hide a device from its user.
-    return { agent: '', address: '' };
-  }
-}
-
 export class Records {
   readonly #send: Send;
   readonly #options: LoginsOptions;
   readonly #prefix: string;
+  #omitsKeepTtlUntilMs = 0;
 
   constructor(send: Send, options: LoginsOptions) {
     this.#send = send;
@@ -64,26 +58,30 @@ export class Records {
     this.#prefix = `${options.prefix}login:`;
   }
 
-  async create(
-    { user, isImpersonation }: Login,
-    ttlMs: number,
-    agent: string | undefined,
-    address: string | undefined,
-  ): Promise<Login> {
-    const { limit, lifetime } = this.#options;
-    const login = { user, secret: newSecret(), ...(isImpersonation && { isImpersonation }) };
+  async create({ user, kind, limit, ttlMs, agent, address }: NewLogin): Promise<Login> {
+    const { lifetime } = this.#options;
+    const login = { user, secret: newSecret(), ...(kind === 'impersonation' && { isImpersonation: true }) };
     const details = { agent: cleaned(agent), address: cleaned(address) };
-    const words = [this.#keyOf(login), user, JSON.stringify(details), 'PX', withMargin(ttlMs)];
+    const words = ['SESSION.CREATE', this.#keyOf(login), user, JSON.stringify(details), 'PX', withMargin(ttlMs)];
     if (lifetime !== undefined) words.push('LIFETIME', `${lifetime * 1_000}`);
-    if (limit !== undefined && !isImpersonation) words.push('LIMIT', `${limit}`, 'PREFIX', `${this.#prefix}d`);
-    await this.#send('SESSION.CREATE', ...words, 'AGENT', details.agent);
+    if (limit !== undefined) words.push('LIMIT', `${limit}`, 'PREFIX', `${this.#prefix}d`);
+    words.push('AGENT', details.agent);
+    if (kind === 'impersonation') await this.#send(...words);
+    else await this.#sendWith(kind === 'machine' ? 'MACHINE' : 'PENDING', words);
     return login;
   }
 
-  /** @param ttlMs replaces the record's TTL */
-  async check(login: Login, ttlMs?: number): Promise<boolean> {
-    const ttl = ttlMs === undefined ? [] : ['PX', withMargin(ttlMs)];
-    return Number(await this.#send('SESSION.CHECK', this.#keyOf(login), login.user, ...ttl)) !== 0;
+  /** Resolves to undefined if all records exist. */
+  async firstEnded(chain: readonly Login[], kind: CheckKind): Promise<Login | undefined> {
+    const replies = await Promise.all(chain.map((login) => this.#check(login, kind)));
+    return chain.find((_, at) => Number(replies[at]) === 0);
+  }
+
+  /** Replaces the TTLs of the records. A transition record keeps its own. */
+  async extend(chain: readonly Login[], ttlMs: number): Promise<void> {
+    const extend = (login: Login) =>
+      this.#send('SESSION.CHECK', this.#keyOf(login), login.user, 'PX', withMargin(ttlMs));
+    await Promise.all(chain.filter(({ secret }) => secret !== undefined).map(extend));
   }
 
   /** Moves the record to a new secret. Resolves to undefined if it is gone. */
@@ -93,35 +91,35 @@ export class Records {
     return Number(reply) === 0 ? undefined : renewed;
   }
 
-  async list(login: Login): Promise<Device[]> {
-    const rows = (await this.#send('SESSION.LIST', login.user, 'PREFIX', this.#prefix, 'WITHVALUES')) as Row[];
-    const current = idOf(login);
-    return rows.map(([key, createdMs, usedMs, value, label]) => {
-      const id = key.slice(this.#prefix.length);
-      return {
-        id,
-        kind: id.startsWith('t') ? 'transition' : id.startsWith('i') ? 'impersonation' : 'device',
-        label: label ?? '',
-        ...detailsOf(value),
-        createdAt: new Date(Number(createdMs)),
-        lastUsedAt: new Date(Number(usedMs)),
-        isCurrent: id === current,
-      };
-    });
+  async list(user: string, current?: Login): Promise<Device[]> {
+    return folded(await this.#recordsOf(user, current));
   }
 
   async logOut(login: Login): Promise<void> {
     // The end of an impersonation ends none of the target's devices, so it leaves their old logins alone.
     if (!login.isImpersonation) await this.#endTransition(login.user);
+    await this.delete(login);
+  }
+
+  /** Leaves a transition record alone, because it stands for other sessions too. */
+  async delete(login: Login): Promise<void> {
     if (login.secret !== undefined) await this.#send('DEL', this.#keyOf(login));
   }
 
-  /** Resolves to whether the user had this device. */
-  async endDevice(user: string, id: string): Promise<boolean> {
+  /** Ends every record in one row of the current user's list. Resolves to whether the user had this device. */
+  async endDevice(current: Login, id: string): Promise<boolean> {
     if (typeof id !== 'string' || !/^[dit][0-9a-f]{31}$/.test(id)) return false;
+    const { user } = current;
     const hadTransition = await this.#endTransition(user);
     if (id === idOf({ user })) return hadTransition;
-    return Number(await this.#send('SESSION.DELUSER', user, 'PREFIX', this.#prefix + id)) > 0;
+    const records = await this.#recordsOf(user, current);
+    const named = records.find((record) => record.id === id);
+    if (!named?.isPending && !named?.isMachine)
+      return Number(await this.#send('SESSION.DELUSER', user, 'PREFIX', this.#prefix + id)) > 0;
+    const row = records.filter((record) => groupOf(record) === groupOf(named));
+    // A cluster client cannot delete the keys of several hash slots in one command.
+    await Promise.all(row.map((record) => this.#send('DEL', this.#prefix + record.id)));
+    return true;
   }
 
   async endAll(user: string, except?: Login): Promise<number> {
@@ -129,10 +127,17 @@ export class Records {
     return Number(await this.#send('SESSION.DELUSER', user, 'PREFIX', this.#prefix, ...kept));
   }
 
-  async beginTransition(users: Iterable<unknown> | AsyncIterable<unknown>, lifetimeMs: number): Promise<number> {
-    const marker = `${this.#options.prefix}transition`;
-    if (await this.#send('GET', marker))
-      throw misconfigured('the transition has run already. Running it again would revive logins that have ended.');
+  async beginTransition(
+    users: Iterable<unknown> | AsyncIterable<unknown>,
+    lifetimeMs: number,
+    tenant: string | undefined,
+  ): Promise<number> {
+    const plainMarker = `${this.#options.prefix}transition`;
+    const marker = tenant === undefined ? plainMarker : `${plainMarker}:${tenant}`;
+    for (const key of new Set([plainMarker, marker])) {
+      if (await this.#send('GET', key))
+        throw misconfigured('the transition has run already. Running it again would revive logins that have ended.');
+    }
     const rest = ['{"agent":"","address":""}', 'PX', `${lifetimeMs}`, 'LIFETIME', `${lifetimeMs}`];
     const create = (user: string) => this.#send('SESSION.CREATE', this.#keyOf({ user }), user, ...rest);
     const batch: string[] = [];
@@ -145,6 +150,31 @@ export class Records {
     // An empty list is probably a mistake, which must not use up the only run.
     if (count > 0) await this.#send('SET', marker, new Date().toISOString());
     return count;
+  }
+
+  #check(login: Login, kind: CheckKind): Promise<unknown> {
+    if (kind === 'look') return this.#send('EXISTS', this.#keyOf(login));
+    const words = ['SESSION.CHECK', this.#keyOf(login), login.user];
+    if (kind === 'use' || Date.now() < this.#omitsKeepTtlUntilMs) return this.#send(...words);
+    return this.#sendWith('KEEPTTL', words);
+  }
+
+  async #recordsOf(user: string, current: Login | undefined): Promise<Device[]> {
+    const words = ['SESSION.LIST', user, 'PREFIX', this.#prefix, 'WITHVALUES'];
+    const rows = (await this.#sendWith('WITHSTATE', words)) as Row[];
+    const currentKey = current && this.#keyOf(current);
+    return rows.map((row) => deviceOf(row[0].slice(this.#prefix.length), row, row[0] === currentKey));
+  }
+
+  /** A proxy of 0.10.0 rejects the option, and has then done nothing, so the command is repeated without it. */
+  async #sendWith(option: 'PENDING' | 'MACHINE' | 'KEEPTTL' | 'WITHSTATE', words: readonly string[]): Promise<unknown> {
+    try {
+      return await this.#send(...words, option);
+    } catch (error) {
+      if (!(error as Error).message.includes('ERR syntax error')) throw error;
+      if (option === 'KEEPTTL') this.#omitsKeepTtlUntilMs = Date.now() + OLD_PROXY_MS;
+      return this.#send(...words);
+    }
   }
 
   async #endTransition(user: string): Promise<boolean> {

@@ -1,15 +1,20 @@
-import type { Device } from './records.ts';
+import type { Device } from './devices.ts';
 
 /** `req.logins`. Each method that needs a user throws a `LoginsError` with the status 401 without one. */
 export interface RequestLogins {
   /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
   readonly isConfirmed: boolean;
   /**
-   * Records the login of the session's user now, and saves the session. Otherwise that happens when the response ends.
+   * Records the login of the session's user now, and saves the session. Otherwise that happens before the response begins.
    * @param options `isAuthenticated` says that the request has presented this user's credentials. A login from another user's
    * session is then no impersonation, and a repeated one counts as a confirmation.
    */
   start(options?: { readonly isAuthenticated?: boolean }): Promise<void>;
+  /**
+   * Call it before a login by a program that keeps its cookies, such as a headless browser that renders reports. The limit neither
+   * counts nor evicts that login.
+   */
+  markAsMachine(): void;
   /**
    * For a "remember me" token of your own: call it after a login with a password that issues one. It keeps the record for
    * `seconds` without a request, and sets the cookie that `resume` needs.
@@ -24,7 +29,7 @@ export interface RequestLogins {
   confirm(): void;
   /** The user's devices, oldest first. */
   devices(): Promise<Device[]>;
-  /** Ends one of the user's devices, and resolves to whether there was one with this ID. */
+  /** Ends one of the user's devices, with all logins that it stands for, and resolves to whether there was one with this ID. */
   end(id: string): Promise<boolean>;
   /** Ends the user's other devices, and any copy of this one's cookie. Resolves to the number of devices. */
   endOthers(): Promise<number>;

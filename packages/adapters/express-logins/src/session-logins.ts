@@ -1,66 +1,59 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Session, SessionData } from 'express-session';
+import type { Device } from './devices.ts';
 import { LoginsError, misconfigured } from './errors.ts';
-import { checkPositive, type LoginsOptions, userIdOf } from './options.ts';
-import { type Device, idOf, type Login, type Records } from './records.ts';
+import type { Guard, RunningRequest } from './guard.ts';
+import { checkKindOf } from './guarded-store.ts';
+import { checkPositive, type LoginsOptions, limitOf, type SessionStore } from './options.ts';
+import { idOf, type Login, type Records } from './records.ts';
 import { readRemembered, writeRemembered } from './remember-cookie.ts';
 import type { RequestLogins } from './request-logins.ts';
+import { anonymous, logRefusal, type State, stateOf, userOf } from './session-state.ts';
 
 /** What Express, express-session and Passport add to a request. */
 export interface Request extends IncomingMessage {
   readonly ip?: string;
   session?: (Session & Record<string, unknown>) | undefined;
   sessionID?: string | undefined;
-  readonly sessionStore?: unknown;
+  readonly sessionStore?: SessionStore;
   logins?: RequestLogins;
   readonly _userProperty?: string;
 }
 
-/** What the package keeps in a session. */
-interface State {
-  /** The device's own login, followed by any impersonations. All of their records must exist. */
-  readonly chain: readonly Login[];
-  /** The session's TTL, as the records know it. */
-  readonly ttlMs: number;
-  readonly authenticatedMs: number;
-}
-
-export const FIELD_PREFIX = 'holdfast:';
 const CONFIRMATION_MS = 600_000;
 /** connect-redis's default. */
 const TTL_S = 86_400;
 /** express-session derives a cookie's duration from the clock, so it varies slightly. */
 const TTL_JITTER_MS = 1_000;
 
-const anonymous: State = { chain: [], ttlMs: 0, authenticatedMs: 0 };
-
-export function defaultUser(session: SessionData): unknown {
-  const { passport, userId } = session as { passport?: { user?: unknown }; userId?: unknown };
-  return passport?.user ?? userId;
-}
-
 /**
- * One request's logins. Express has no hook for a login or a logout, so this compares the session's user at the end of the request
+ * One request's logins. Express has no hook for a login or a logout, so this compares the session's user at the start of the response
  * with the one that it admitted.
  */
-export class SessionLogins implements RequestLogins {
+export class SessionLogins implements RequestLogins, RunningRequest {
   readonly #req: Request;
   readonly #res: ServerResponse;
+  readonly #guard: Guard;
   readonly #records: Records;
   readonly #options: LoginsOptions;
-  /** The session's field for the state. It includes the prefix, so that several guards can share a session. */
   readonly #field: string;
   /** The session ID that somebody else may know. */
   readonly #loadedId: string | undefined;
   #state = anonymous;
   #rememberMs = 0;
+  #isMachine = false;
+  /** A refusal has replaced the session with an empty one. */
+  #isRefused = false;
+  /** The login ended after this request was admitted with it, so the request may not begin another. */
+  #hasEnded = false;
 
-  constructor(req: Request, res: ServerResponse, records: Records, options: LoginsOptions) {
+  constructor(req: Request, res: ServerResponse, guard: Guard) {
     this.#req = req;
     this.#res = res;
-    this.#records = records;
-    this.#options = options;
-    this.#field = FIELD_PREFIX + options.prefix;
+    this.#guard = guard;
+    this.#records = guard.records;
+    this.#options = guard.options;
+    this.#field = guard.field;
     this.#loadedId = req.sessionID;
   }
 
@@ -68,29 +61,33 @@ export class SessionLogins implements RequestLogins {
     return Date.now() - this.#state.authenticatedMs < CONFIRMATION_MS;
   }
 
-  uses(records: Records): boolean {
-    return this.#records === records;
+  uses(guard: Guard): boolean {
+    return this.#guard === guard;
   }
 
-  /** Checks the session's records, and empties the session if one is gone. */
-  async admit(): Promise<void> {
-    try {
+  isLoggingIn(id: string): boolean {
+    return this.#req.sessionID === id && !this.isSettled;
+  }
+
+  hasLeft(id: string): boolean {
+    return this.#loadedId === id && this.#req.session?.id !== id;
+  }
+
+  /** Checks the session's records, unless the store just has, and empties the session if one is gone. */
+  admit(): Promise<void> {
+    return this.#orDetach(async () => {
       const user = this.#user();
       if (user === undefined) return;
-      const stored = this.#req.session?.[this.#field] as State | undefined;
-      const state = stored?.chain.at(-1)?.user === user ? stored : { ...anonymous, chain: [{ user }] };
-      const checks = await Promise.all(state.chain.map((login) => this.#records.check(login)));
-      const ended = state.chain[checks.indexOf(false)];
-      if (ended === undefined) this.#state = state;
-      else await this.#refuse(ended);
-    } catch (error) {
-      this.#detach();
-      throw error;
-    }
+      const session = this.#session();
+      const checked = this.#guard.checked.get(session);
+      if (checked?.chain.at(-1)?.user === user) this.#state = checked;
+      else await this.#admit(stateOf(session[this.#field], user));
+    });
   }
 
   /** Whether the records already match the session, as they do after most requests. */
   get isSettled(): boolean {
+    if (this.#isRefused) return false;
     const last = this.#state.chain.at(-1);
     try {
       if (this.#user() !== last?.user) return false;
@@ -104,40 +101,29 @@ export class SessionLogins implements RequestLogins {
 
   /** Makes the records match the session. */
   async settle(): Promise<void> {
-    if (this.#rawUser() !== undefined) return this.start();
-    const { chain } = this.#state;
-    this.#state = anonymous;
+    // express-session sends a cookie for every new ID, and a cache could give that of a public page to other visitors.
+    if (this.#isRefused && Object.keys(this.#req.session ?? {}).length <= 1) this.#req.sessionID = undefined;
+    this.#isRefused = false;
+    if (await this.#orDetach(async () => this.#user() !== undefined)) return this.start();
     delete this.#req.session?.[this.#field];
-    await this.#logOut(chain);
+    await this.#logOutFrom(0);
   }
 
-  async start({ isAuthenticated = false } = {}): Promise<void> {
-    try {
+  start({ isAuthenticated = false } = {}): Promise<void> {
+    return this.#orDetach(async () => {
       const user = this.#user();
       if (user === undefined) throw misconfigured('start() found no user in the session. Check the option user.');
-      const { chain, authenticatedMs } = this.#state;
-      // A repeated login, or the return from an impersonation, keeps its record.
-      const at = chain.findIndex((login) => login.user === user);
-      const kept = at >= 0 ? chain.slice(0, at + 1) : isAuthenticated ? [] : chain;
-      await this.#logOut(chain.slice(kept.length));
-      const ttlMs = this.#ttlMs();
-      const growing = this.#hasGrown() ? kept.filter(({ secret }) => secret !== undefined) : [];
-      await Promise.all(growing.map((login) => this.#records.check(login, ttlMs)));
-      const { headers, ip } = this.#req;
-      const wanted = { user, isImpersonation: kept.length > 0 };
-      const created = at >= 0 ? [] : [await this.#records.create(wanted, ttlMs, headers['user-agent'], ip)];
-      const isSameLogin = at >= 0 && at === chain.length - 1;
-      const isFresh = isAuthenticated || chain.length === 0;
-      const state = {
-        chain: [...kept, ...created],
-        ttlMs: isSameLogin ? Math.max(ttlMs, this.#state.ttlMs) : ttlMs,
-        authenticatedMs: isFresh ? Date.now() : isSameLogin ? authenticatedMs : 0,
-      };
-      await this.#store(state, created.length > 0);
-    } catch (error) {
-      this.#detach();
-      throw error;
-    }
+      if (this.#hasEnded) throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
+      // With this user's credentials, a login over another user's is no impersonation.
+      if (isAuthenticated && this.#state.chain[0]?.user !== user) await this.#logOutFrom(0);
+      const position = this.#state.chain.findIndex((login) => login.user === user);
+      if (position === -1) await this.#addLogin(user);
+      else await this.#repeatLogin(position, isAuthenticated);
+    });
+  }
+
+  markAsMachine(): void {
+    this.#isMachine = true;
   }
 
   async remember(seconds: number): Promise<void> {
@@ -147,20 +133,17 @@ export class SessionLogins implements RequestLogins {
     this.#setCookie();
   }
 
-  async resume(): Promise<boolean> {
-    try {
+  resume(): Promise<boolean> {
+    return this.#orDetach(async () => {
       const user = this.#user();
       if (user === undefined) throw misconfigured('resume() found no user in the session. Log the user in first.');
       const { secret, ttlMs = 0 } = readRemembered(this.#req, this.#options.prefix) ?? {};
       const login = secret === undefined ? { user } : { user, secret };
-      const isLive = await this.#records.check(login);
+      const isLive = (await this.#records.firstEnded([login], 'use')) === undefined;
       if (isLive) await this.#store({ chain: [login], ttlMs, authenticatedMs: 0 }, true);
       else await this.#refuse(login);
       return isLive;
-    } catch (error) {
-      this.#detach();
-      throw error;
-    }
+    });
   }
 
   confirm(): void {
@@ -170,12 +153,14 @@ export class SessionLogins implements RequestLogins {
   }
 
   async devices(): Promise<Device[]> {
-    return this.#records.list(this.#current());
+    const login = this.#current();
+    return this.#records.list(login.user, login);
   }
 
   async end(id: string): Promise<boolean> {
     const login = this.#confirmed();
-    const hasEnded = await this.#records.endDevice(login.user, id);
+    await this.#checkAgain(this.#state.chain);
+    const hasEnded = await this.#records.endDevice(login, id);
     if (id === idOf(login)) await this.#clear();
     return hasEnded;
   }
@@ -183,20 +168,71 @@ export class SessionLogins implements RequestLogins {
   async endOthers(): Promise<number> {
     const login = this.#confirmed();
     this.#checkHeaders();
-    const renewed = await this.#records.renew(login);
-    if (renewed === undefined) {
-      await this.#refuse(login);
-      throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
-    }
+    await this.#checkAgain(this.#state.chain.slice(0, -1));
+    const renewed = (await this.#records.renew(login)) ?? (await this.#failAsEnded(login));
     await this.#store({ ...this.#state, chain: [...this.#state.chain.slice(0, -1), renewed] }, true);
     if (!login.isImpersonation && readRemembered(this.#req, this.#options.prefix)?.secret === login.secret)
       this.#setCookie();
     return this.#records.endAll(login.user, renewed);
   }
 
+  async #admit(state: State): Promise<void> {
+    const ended = await this.#records.firstEnded(state.chain, checkKindOf(this.#req.sessionStore));
+    if (ended === undefined) this.#state = state;
+    else await this.#refuse(ended);
+  }
+
+  /** A fresh login, or an impersonation if the request has a login. */
+  async #addLogin(user: string): Promise<void> {
+    const { chain } = await this.#extended();
+    const kind = chain.length > 0 ? 'impersonation' : this.#isMachine ? 'machine' : 'browser';
+    const limit = kind === 'browser' ? await limitOf(this.#session() as SessionData, this.#options) : undefined;
+    const ttlMs = this.#ttlMs();
+    const { headers, ip: address } = this.#req;
+    const login = await this.#records.create({ user, kind, limit, ttlMs, agent: headers['user-agent'], address });
+    const authenticatedMs = kind === 'impersonation' ? 0 : Date.now();
+    await this.#store({ chain: [...chain, login], ttlMs, authenticatedMs }, true);
+  }
+
+  /** A repeated login, or the return from an impersonation, keeps its record. */
+  async #repeatLogin(position: number, isAuthenticated: boolean): Promise<void> {
+    await this.#logOutFrom(position + 1);
+    const state = await this.#extended();
+    await this.#store(isAuthenticated ? { ...state, authenticatedMs: Date.now() } : state, false);
+  }
+
+  /** Ends the logins from this position of the chain on. The last authentication was for one of them. */
+  async #logOutFrom(position: number): Promise<void> {
+    const { chain, ttlMs } = this.#state;
+    if (position >= chain.length) return;
+    this.#state = position === 0 ? anonymous : { chain: chain.slice(0, position), ttlMs, authenticatedMs: 0 };
+    await Promise.all(chain.slice(position).map((login) => this.#records.logOut(login)));
+  }
+
+  /** Makes the records last as long as the session. */
+  async #extended(): Promise<State> {
+    if (!this.#hasGrown()) return this.#state;
+    const ttlMs = this.#ttlMs();
+    await this.#records.extend(this.#state.chain, ttlMs);
+    return { ...this.#state, ttlMs };
+  }
+
+  /** A request that was admitted before a deletion must not end the owner's next login. */
+  async #checkAgain(chain: readonly Login[]): Promise<void> {
+    const ended = await this.#records.firstEnded(chain, 'look');
+    if (ended !== undefined) await this.#failAsEnded(ended);
+  }
+
+  async #failAsEnded(login: Login): Promise<never> {
+    this.#hasEnded = true;
+    await this.#refuse(login);
+    throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
+  }
+
   /** Saves the session before the response, which a browser's next request could otherwise overtake. */
   async #store(state: State, hasNewSecret: boolean): Promise<void> {
-    if (hasNewSecret && this.#req.sessionID === this.#loadedId) {
+    const previousId = hasNewSecret && this.#req.sessionID === this.#loadedId ? this.#loadedId : undefined;
+    if (previousId !== undefined) {
       this.#checkHeaders();
       const data = { ...this.#session() };
       await this.#call('regenerate').finally(() => Object.assign(this.#session(), data));
@@ -204,6 +240,7 @@ export class SessionLogins implements RequestLogins {
     this.#state = state;
     this.#session()[this.#field] = state;
     await this.#call('save');
+    if (previousId !== undefined) await this.#options.onRegenerate?.(this.#req, previousId);
   }
 
   #setCookie(): void {
@@ -213,14 +250,10 @@ export class SessionLogins implements RequestLogins {
       writeRemembered(this.#res, this.#options.prefix, { secret, ttlMs }, this.#session().cookie);
   }
 
-  async #logOut(logins: readonly Login[]): Promise<void> {
-    await Promise.all(logins.map((login) => this.#records.logOut(login)));
-  }
-
-  async #refuse({ user, secret }: Login): Promise<void> {
-    const reason = secret === undefined ? 'it is from before the package was installed' : 'it has ended or expired';
-    (this.#options.log ?? console.warn)(`Holdfast logins: refused a login of user ${JSON.stringify(user)}: ${reason}`);
+  async #refuse(login: Login): Promise<void> {
+    logRefusal(login, this.#options);
     await this.#clear();
+    this.#isRefused = true;
   }
 
   async #clear(): Promise<void> {
@@ -228,11 +261,16 @@ export class SessionLogins implements RequestLogins {
     await this.#call('regenerate');
   }
 
-  /** Leaves the request without a session, as express-session does when its store fails. It then saves nothing, and sets no cookie. */
-  #detach(): void {
-    this.#forget();
-    this.#req.session = undefined;
-    this.#req.sessionID = undefined;
+  /** A failure leaves the request without a session, as express-session does when its store fails. It then saves nothing, and sets no cookie. */
+  async #orDetach<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      this.#forget();
+      this.#req.session = undefined;
+      this.#req.sessionID = undefined;
+      throw error;
+    }
   }
 
   #forget(): void {
@@ -263,14 +301,7 @@ export class SessionLogins implements RequestLogins {
   }
 
   #user(): string | undefined {
-    const id = this.#rawUser();
-    return id === undefined ? undefined : userIdOf(id);
-  }
-
-  #rawUser(): unknown {
-    const { session } = this.#req;
-    const id = session && (this.#options.user ?? defaultUser)(session as unknown as SessionData);
-    return id === null || id === false || id === '' ? undefined : id;
+    return userOf(this.#req.session, this.#options);
   }
 
   #ttlMs(): number {

@@ -1,69 +1,12 @@
 /** What the conformance test in e2e/src/logins does not reach: options, the stand-in, and mistakes that only Express allows. */
 import assert from 'node:assert/strict';
-import { createServer } from 'node:http';
-import { promisify } from 'node:util';
-import express, { type ErrorRequestHandler, type Request, type RequestHandler, type Response } from 'express';
+import type { Request, RequestHandler } from 'express';
 import session from 'express-session';
-import { Browser } from '../../../../test-kit/src/stores/browser.ts';
-import { useServers } from '../../../../test-kit/src/stores/servers.ts';
 import { expressLogins, type LoginsOptions } from '../src/index.ts';
-
-const memory = { url: 'memory://', prefix: 'shop:', log: () => {} };
-const fields = (req: Request) => req.session as unknown as Record<string, unknown>;
-
-const routes: Record<string, (req: Request, word: string, res: Response) => unknown> = {
-  user: (req) => fields(req).userId ?? null,
-  login: (req, userId) => void Object.assign(req.session, { userId }),
-  async password(req, userId) {
-    Object.assign(req.session, { userId });
-    await req.logins.start({ isAuthenticated: true });
-  },
-  stream(req, userId, res) {
-    Object.assign(req.session, { userId });
-    res.write(' ');
-  },
-  'object-id': (req, id) => void Object.assign(req.session, { userId: { toJSON: () => id } }),
-  async remember(req, userId) {
-    Object.assign(req.session, { userId });
-    await req.logins.remember(3_600);
-  },
-  async resume(req, userId) {
-    Object.assign(req.session, { userId });
-    return [await req.logins.resume(), fields(req).userId ?? null];
-  },
-  logout: (req) => void delete fields(req).userId,
-  destroy: (req) => promisify(req.session.destroy).call(req.session),
-  kinds: async (req) => (await req.logins.devices()).map(({ kind }) => kind),
-  others: (req) => req.logins.endOthers(),
-  async 'end-own'(req) {
-    const current = (await req.logins.devices()).find(({ isCurrent }) => isCurrent);
-    return [await req.logins.end(current?.id ?? ''), fields(req).userId ?? null];
-  },
-};
+import { fields, memory, sessions, useApplications } from './application.ts';
 
 describe('expressLogins', () => {
-  const listen = useServers();
-  const sessions = (store = new session.MemoryStore()) =>
-    session({ store, secret: 'test', resave: false, saveUninitialized: false });
-  const errors: string[] = [];
-
-  /** Resolves to a function that opens a browser, which resolves each request to its body, or to the status of an error. */
-  async function serve(...middleware: RequestHandler[]) {
-    const app = express().use(middleware);
-    app.get('/:route{/:word}', async (req, res) => {
-      res.end(JSON.stringify((await routes[req.params.route]?.(req, req.params.word ?? '', res)) ?? null));
-    });
-    app.use(((error, _req, res, _next) => {
-      errors.push(error.message);
-      if (res.headersSent) res.destroy();
-      else res.status(error.status).end();
-    }) as ErrorRequestHandler);
-    const origin = await listen(createServer(app));
-    return () => {
-      const browser = new Browser(origin);
-      return (path: string) => browser.get(`/${path}`).then(({ status, body }) => (status === 200 ? body : status));
-    };
-  }
+  const { serve, errors } = useApplications();
 
   it('names a wrong option, without the token', () => {
     const wrong: [object, RegExp][] = [
@@ -71,6 +14,7 @@ describe('expressLogins', () => {
       [{ prefix: 'shop:', url: undefined }, /either the option url or/],
       [{ ...memory, limt: 2 }, /no option limt/],
       [{ ...memory, limit: '2' }, /limit must be a positive integer/],
+      [{ ...memory, store: {} }, /store must be the store/],
       [{ ...memory, user: 'id' }, /user must be a function/],
       [{ ...memory, url: 'http://:hush@127.0.0.1' }, /^(?!.*hush).*URL must look like/],
       [{ prefix: 'shop:', client: {} }, /node-redis or ioredis/],
@@ -83,15 +27,64 @@ describe('expressLogins', () => {
     const logins = expressLogins({ ...memory, limit: 2 });
     const open = await serve(sessions(), logins);
     const [laptop, tablet, phone, bobs] = [open(), open(), open(), open()];
-    for (const browser of [laptop, tablet]) await browser('login/ann');
+    for (const browser of [laptop, tablet]) for (const route of ['login/ann', 'user']) await browser(route);
     await bobs('login/bob');
     await laptop('user');
-    await phone('login/ann');
+    for (const route of ['login/ann', 'user']) await phone(route);
     assert.deepEqual([await laptop('user'), await tablet('user'), await tablet('kinds')], ['ann', null, 401]);
     assert.deepEqual([await phone('others'), await laptop('user'), await phone('user')], [1, null, 'ann']);
     assert.deepEqual([await logins.endAll('ann'), await phone('user')], [1, null]);
     assert.deepEqual(await bobs('end-own'), [true, null]);
     await assert.rejects(logins.endAll({} as never), /text or an integer/);
+  });
+
+  it('keeps pending logins and machines outside the limit, and folds them, in the stand-in', async () => {
+    const logins = expressLogins({ ...memory, limit: 1 });
+    const open = await serve(sessions(), logins);
+    const [laptop, phone, renderer] = [open(), open(), open()];
+    const rows = async () => (await logins.devicesOf('ann')).map((one) => [one.isPending, one.isMachine, one.count]);
+    for (const route of ['login/ann', 'user']) await laptop(route);
+    for (let count = 0; count < 101; count += 1) await open()('login/ann');
+    for (const route of ['machine/ann', 'user']) await renderer(route);
+    assert.deepEqual(await rows(), [
+      [false, false, 1],
+      [true, false, 99],
+      [false, true, 1],
+    ]);
+    assert.equal(await laptop('user'), 'ann');
+    for (const route of ['login/ann', 'user']) await phone(route);
+    assert.deepEqual([await laptop('user'), await renderer('user'), (await rows()).length], [null, 'ann', 2]);
+  });
+
+  it('fails a login whose limit cannot be found', async () => {
+    const logins = expressLogins({ ...memory, limit: async () => 0 });
+    const browser = (await serve(sessions(), logins))();
+    assert.deepEqual([await browser('login/ann'), await browser('user')], [500, null]);
+    assert.match(errors.at(-1) ?? '', /result of the option limit/);
+  });
+
+  it("refuses a tenant's transition without the option user", async () => {
+    await assert.rejects(expressLogins(memory).beginTransition([1], 60, { tenant: 'north' }), /needs the option user/);
+  });
+
+  it("reports each change that it makes to a session's ID", async () => {
+    const ids: [string, string][] = [];
+    const onRegenerate = (req: object, previous: string) => ids.push([previous, (req as Request).sessionID]);
+    const browser = (await serve(sessions(), expressLogins({ ...memory, onRegenerate })))();
+    for (const route of ['login/ann', 'user', 'others']) await browser(route);
+    assert.deepEqual([ids.length, ids[1]?.[0], new Set(ids.flat()).size], [2, ids[0]?.[1], 3]);
+  });
+
+  it('gives no new login to a request whose login has ended while it ran', async () => {
+    const logins = expressLogins(memory);
+    const persistent: RequestHandler = async (req, _res, next) => {
+      if (req.path !== '/login/ann' || !fields(req).userId) return next();
+      await logins.endAll('ann');
+      await req.logins.endOthers().catch(() => next());
+    };
+    const browser = (await serve(sessions(), logins, persistent))();
+    await browser('login/ann');
+    assert.deepEqual([await browser('login/ann'), await browser('user'), await logins.endAll('ann')], [401, null, 0]);
   });
 
   it('deletes the record however the session loses its user', async () => {
@@ -184,9 +177,14 @@ describe('expressLogins', () => {
     }
   });
 
+  it('records a login whose response is streamed', async () => {
+    const browser = (await serve(sessions(), expressLogins(memory)))();
+    assert.deepEqual([await browser('stream/ann'), await browser('kinds')], [null, ['device']]);
+  });
+
   it("fails a login that cannot change the session's ID, and requests that reach express-session too late", async () => {
     const streamed = (await serve(sessions(), expressLogins(memory)))();
-    await assert.rejects(streamed('stream/ann'));
+    await assert.rejects(streamed('late/ann'));
     assert.match(errors.at(-1) ?? '', /response has begun/);
     const misplaced = (await serve(expressLogins(memory), sessions()))();
     assert.equal(await misplaced('user'), 500);

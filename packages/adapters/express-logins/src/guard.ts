@@ -1,0 +1,62 @@
+import type { LoginsOptions } from './options.ts';
+import type { CheckKind, Records } from './records.ts';
+import { type Data, fieldOf, hasAnyState, logRefusal, type State, stateOf, userOf } from './session-state.ts';
+
+/** What a guard must know about a request that is passing its middleware. */
+export interface RunningRequest {
+  /** Whether it has saved a login under this session ID, and has not recorded it yet. */
+  isLoggingIn(id: string): boolean;
+  /** Whether it has loaded the session with this ID, and has since destroyed or replaced it. */
+  hasLeft(id: string): boolean;
+}
+
+/** One result of `expressLogins`, as the sessions' store sees it. */
+export class Guard {
+  readonly records: Records;
+  readonly options: LoginsOptions;
+  readonly field: string;
+  readonly running = new Set<RunningRequest>();
+  /** The states that were checked while their sessions were loaded, so that a page costs no second check. */
+  readonly checked = new WeakMap<object, State>();
+
+  constructor(records: Records, options: LoginsOptions) {
+    this.records = records;
+    this.options = options;
+    this.field = fieldOf(options);
+  }
+
+  /** Whether a stored session may be used. */
+  async admits(id: string, data: Data, kind: CheckKind): Promise<boolean> {
+    const stored = data[this.field];
+    // Applications can share a store. Only the option `store` says that a session without any state belongs to this one.
+    if (stored === undefined && (this.options.store === undefined || hasAnyState(data))) return true;
+    const user = userOf(data, this.options);
+    if (user === undefined) return true;
+    const state = stateOf(stored, user);
+    const ended = await this.records.firstEnded(state.chain, kind);
+    if (ended === undefined) {
+      if (kind !== 'look') this.checked.set(data, state);
+      return true;
+    }
+    // Passport saves a login before it is recorded, and the same request may reload it.
+    if (kind === 'look' && state !== stored && [...this.running].some((one) => one.isLoggingIn(id))) return true;
+    logRefusal(ended, this.options);
+    return false;
+  }
+
+  /** Ends the logins of a destroyed session, unless its own request is running, which settles them. */
+  async endLogins(id: string, data: Data): Promise<void> {
+    if ([...this.running].some((one) => one.hasLeft(id))) return;
+    await Promise.all(this.#stored(data)?.chain.map((login) => this.records.delete(login)) ?? []);
+  }
+
+  /** Restarts the TTLs of a saved session's records. */
+  async extendLogins(data: Data): Promise<void> {
+    const state = this.#stored(data);
+    if (state !== undefined) await this.records.extend(state.chain, state.ttlMs);
+  }
+
+  #stored(data: Data): State | undefined {
+    return data[this.field] as State | undefined;
+  }
+}

@@ -1,0 +1,118 @@
+/** Checks a login where its session is loaded, which covers sockets and `reload()`, and ends it where its session is destroyed. */
+import type { Guard } from './guard.ts';
+import type { SessionStore } from './options.ts';
+import type { CheckKind } from './records.ts';
+import type { Data } from './session-state.ts';
+
+type Done<T> = (error: unknown, result?: T) => void;
+
+/** Outlasts the error page of a request whose check has failed. */
+const FAILURE_MEMORY_MS = 60_000;
+
+const guardsByStore = new WeakMap<SessionStore, Guard[]>();
+
+/** Does nothing the second time. */
+export function guardStore(store: SessionStore, guard: Guard): void {
+  let guards = guardsByStore.get(store);
+  if (guards === undefined) {
+    guards = [];
+    guardsByStore.set(store, guards);
+    wrapMethods(store, guards);
+  }
+  if (!guards.includes(guard)) guards.push(guard);
+}
+
+/** How a request checks its own session. With connect-redis's `disableTouch`, only a save moves a session's expiry. */
+export function checkKindOf(store: SessionStore | undefined): CheckKind {
+  const { disableTouch, disableTTL } = (store ?? {}) as { disableTouch?: boolean; disableTTL?: boolean };
+  return disableTouch && !disableTTL ? 'use, keeping the expiry' : 'use';
+}
+
+/**
+ * Whether express-session is loading the session of a request's cookie. Other readers, such as an administrator's page, must not count
+ * as the device's use. The store is told nothing but the callback, whose string constant survives minifiers. If a version is not
+ * recognized, its sessions are still checked, and a page costs a second command.
+ */
+function isForCookie(done: Done<never> | undefined): boolean {
+  return done !== undefined && String(done).includes('ENOENT');
+}
+
+function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
+  const { get, set, destroy, regenerate, createSession } = store;
+  const read = (id: string) => promised<Data | null>((done) => get.call(store, id, done as never));
+  const remove = (id: string) => promised<void>((done) => destroy.call(store, id, done));
+  const kind = checkKindOf(store);
+  const failedIds = new Set<string>();
+  let isRegenerating = false;
+
+  async function load(id: string, isUse: boolean): Promise<Data | null | undefined> {
+    const data = await read(id);
+    if (!data) return data;
+    try {
+      for (const guard of guards) {
+        if (await guard.admits(id, data, isUse ? kind : 'look')) continue;
+        await remove(id);
+        return null;
+      }
+    } catch (error) {
+      if (!failedIds.has(id)) setTimeout(() => failedIds.delete(id), FAILURE_MEMORY_MS).unref();
+      failedIds.add(id);
+      throw error;
+    }
+    failedIds.delete(id);
+    return data;
+  }
+
+  async function end(id: string): Promise<void> {
+    const data = await read(id).catch(() => undefined);
+    await remove(id);
+    if (data) await Promise.all(guards.map((guard) => guard.endLogins(id, data)));
+  }
+
+  store.get = (id, done) => reported(load(id, isForCookie(done)), done as Done<unknown>);
+  store.createSession = (req, data) => {
+    const session = createSession.call(store, req, data);
+    for (const { checked } of guards) {
+      const state = checked.get(data);
+      if (state !== undefined && checked.delete(data)) checked.set(session, state);
+    }
+    return session;
+  };
+  store.destroy = (id, done) => {
+    // A change of the ID destroys the old session, but ends no login.
+    if (isRegenerating) return destroy.call(store, id, done);
+    // With `unset: 'destroy'`, express-session takes a session that it has failed to load for one that was unset.
+    if (failedIds.has(id) && done?.name === 'ondestroy') return reported(Promise.resolve(), done);
+    return reported(end(id), done);
+  };
+  store.regenerate = (req, done) => {
+    isRegenerating = true;
+    try {
+      return regenerate.call(store, req, (error) => {
+        isRegenerating = false;
+        return done(error);
+      });
+    } finally {
+      isRegenerating = false;
+    }
+  };
+  if (kind === 'use') return;
+  store.set = (id, data, done) => {
+    const saving = promised<void>((saved) => set.call(store, id, data, saved));
+    return reported(Promise.all([saving, ...guards.map((guard) => guard.extendLogins(data as Data))]).then(noop), done);
+  };
+}
+
+function noop(): void {}
+
+/** `promisify` would warn at each call of a store that also returns a promise. */
+function promised<T>(act: (done: Done<T>) => void): Promise<T | undefined> {
+  return new Promise((resolve, reject) => act((error, result) => (error ? reject(error) : resolve(result))));
+}
+
+/** A store's callers pass a callback, await its result as connect-redis allows, or ignore it. */
+function reported<T>(work: Promise<T>, done: Done<T> | undefined): Promise<unknown> {
+  if (done !== undefined) return work.then((result) => done(null, result), done);
+  work.catch(noop);
+  return work;
+}

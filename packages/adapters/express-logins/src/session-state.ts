@@ -1,0 +1,50 @@
+/** What the package reads from a session, and keeps in it. */
+import type { SessionData } from 'express-session';
+import { type LoginsOptions, userIdOf } from './options.ts';
+import type { Login } from './records.ts';
+
+export type Data = SessionData & Record<string, unknown>;
+
+export interface State {
+  /** The device's own login, followed by any impersonations. All of their records must exist. */
+  readonly chain: readonly Login[];
+  /** The session's TTL, as the records know it. */
+  readonly ttlMs: number;
+  readonly authenticatedMs: number;
+}
+
+const FIELD_PREFIX = 'holdfast:';
+
+export const anonymous: State = { chain: [], ttlMs: 0, authenticatedMs: 0 };
+
+/** The session's field for the state. It includes the prefix, so that several guards can share a session. */
+export function fieldOf({ prefix }: LoginsOptions): string {
+  return FIELD_PREFIX + prefix;
+}
+
+/** Whether any guard or application has recorded a login in the session. */
+export function hasAnyState(session: object): boolean {
+  return Object.keys(session).some((name) => name.startsWith(FIELD_PREFIX));
+}
+
+export function defaultUser(session: SessionData): unknown {
+  const { passport, userId } = session as { passport?: { user?: unknown }; userId?: unknown };
+  return passport?.user ?? userId;
+}
+
+/** @throws if the session has a user whose ID is invalid */
+export function userOf(session: object | undefined, { user = defaultUser }: LoginsOptions): string | undefined {
+  const id = session && user(session as SessionData);
+  return id === undefined || id === null || id === false || id === '' ? undefined : userIdOf(id);
+}
+
+/** A user whom the stored state does not name has a login from before the package. */
+export function stateOf(stored: unknown, user: string): State {
+  const state = stored as State | undefined;
+  return state?.chain.at(-1)?.user === user ? state : { ...anonymous, chain: [{ user }] };
+}
+
+export function logRefusal({ user, secret }: Login, { log = console.warn }: LoginsOptions): void {
+  const reason = secret === undefined ? 'it is from before the package was installed' : 'it has ended or expired';
+  log(`Holdfast logins: refused a login of user ${JSON.stringify(user)}: ${reason}`);
+}

@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { promisify } from 'node:util';
+import type { RequestHandler } from 'express';
+import session from 'express-session';
+import { expressLogins } from '../src/index.ts';
+import { standIn } from '../src/stand-in.ts';
+import { memory, sessions, useApplications } from './application.ts';
+
+/** A client of the stand-in that shows its commands, and has no transition records. `fail` may return an error's text. */
+function watchedClient(fail: (words: string[]) => string | false = () => false) {
+  const [send, commands] = [standIn(), [] as string[][]];
+  const sendCommand = async (words: string[]): Promise<unknown> => {
+    commands.push(words);
+    const error = fail(words);
+    if (error) throw new Error(error);
+    return words[1]?.includes('login:t') ? 0 : send(...words);
+  };
+  return { commands, options: { client: { sendCommand }, prefix: 'shop:', log: () => {} } };
+}
+
+describe("expressLogins and the sessions' store", () => {
+  const { serve } = useApplications();
+
+  it('warns without the option store', () => {
+    const warnings: string[] = [];
+    for (const store of [undefined, new session.MemoryStore()])
+      expressLogins({ ...watchedClient().options, store, log: (message) => warnings.push(message) });
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0] ?? '', /option store/);
+  });
+
+  it('lets a request reload the login that it has saved, which stays pending', async () => {
+    const store = new session.MemoryStore();
+    const logins = expressLogins({ ...watchedClient().options, store });
+    const browser = (await serve(sessions(store), logins))();
+    assert.deepEqual([await browser('reload/ann'), (await logins.devicesOf('ann'))[0]?.isPending], ['ann', true]);
+  });
+
+  it('leaves the sessions of another application in the same store alone', async () => {
+    const store = new session.MemoryStore();
+    const open = async (prefix: string) =>
+      (await serve(sessions(store), expressLogins({ ...watchedClient().options, prefix, store })))();
+    for (const browser of [await open('shop:'), await open('blog:')]) {
+      await browser('login/ann');
+      assert.equal(await browser('user'), 'ann');
+    }
+  });
+
+  it('checks once for each of two guards in one session', async () => {
+    const [store, { commands, options }] = [new session.MemoryStore(), watchedClient()];
+    const guards = ['shop:', 'admin:'].map((prefix) => expressLogins({ ...options, prefix, store }));
+    const browser = (await serve(sessions(store), ...guards))();
+    await browser('login/ann');
+    commands.length = 0;
+    assert.deepEqual(
+      [await browser('user'), commands.map(([name]) => name)],
+      ['ann', ['SESSION.CHECK', 'SESSION.CHECK']],
+    );
+  });
+
+  it('issues no cookie if the middleware refuses a login that the store has passed', async () => {
+    const [store, cookies] = [new session.MemoryStore(), [] as unknown[]];
+    const logins = expressLogins(watchedClient().options);
+    const afterLogin: RequestHandler = (req, res, next) => {
+      if (req.path === '/login/ann') return next();
+      res.on('finish', () => cookies.push(res.getHeader('set-cookie')));
+      logins(req, res, next);
+    };
+    const browser = (await serve(sessions(store), afterLogin))();
+    await browser('login/ann');
+    assert.deepEqual(
+      [await browser('user'), cookies, await promisify(store.length).call(store)],
+      [null, [undefined], 0],
+    );
+  });
+
+  it("logs nobody out after a failed check, even with unset: 'destroy'", async () => {
+    let isDown = false;
+    const { options } = watchedClient(([name]) => isDown && name === 'SESSION.CHECK' && 'TRYAGAIN later');
+    const store = new session.MemoryStore();
+    const browser = (await serve(sessions(store, { unset: 'destroy' }), expressLogins({ ...options, store })))();
+    await browser('login/ann');
+    isDown = true;
+    assert.equal(await browser('user'), 503);
+    isDown = false;
+    assert.equal(await browser('user'), 'ann');
+  });
+
+  it('stops sending KEEPTTL to a proxy that has rejected it', async () => {
+    const { commands, options } = watchedClient((words) => words.includes('KEEPTTL') && 'ERR syntax error');
+    const store = Object.assign(new session.MemoryStore(), { disableTouch: true });
+    const browser = (await serve(sessions(store), expressLogins({ ...options, store })))();
+    await browser('login/ann');
+    commands.length = 0;
+    assert.deepEqual([await browser('user'), await browser('user')], ['ann', 'ann']);
+    assert.deepEqual(
+      commands.map((words) => words[3]),
+      ['KEEPTTL', undefined, undefined],
+    );
+  });
+
+  it('keeps the record of a session that its request has replaced by hand', async () => {
+    const store = new session.MemoryStore();
+    const replace: RequestHandler = (req, _res, next) => {
+      const [previousId, data] = [req.sessionID, { ...req.session }];
+      req.sessionStore.generate(req);
+      Object.assign(req.session, data);
+      store.destroy(previousId, next);
+    };
+    const browser = (await serve(sessions(store), expressLogins({ ...memory, store }), replace))();
+    assert.deepEqual([await browser('login/ann'), await browser('user'), await browser('user')], [null, 'ann', 'ann']);
+  });
+});
