@@ -8,6 +8,7 @@ export { legacyRefusal } from './commands/legacy-refusals.ts';
 export type { Overlay } from './commands/overlay.ts';
 export type { EventPageBounds } from './events/event-log.ts';
 export { shardOf } from './hash.ts';
+export type { CopyBatch, CopyRequest } from './history/history-copy.ts';
 export type { HistorySearch } from './history/history-search.ts';
 export type { LocalHistory, SessionHistory } from './history/session-history.ts';
 export type { HistoryLimits } from './history/stored-history.ts';

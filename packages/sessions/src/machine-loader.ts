@@ -49,11 +49,12 @@ export async function loadMachine(engine: Engine, options: LoaderOptions): Promi
   return loadSystem(state, store, options.history);
 }
 
-/** Reads the clients, the events and the history. */
+/** Reads the clients, the events and the history. @param kept the stored history, if it is in memory already */
 export async function loadSystem(
   state: MachineState,
   store: TableStore,
-  historyLimits?: HistoryLimits,
+  historyLimits: HistoryLimits | undefined,
+  kept?: StoredHistory,
 ): Promise<Loaded> {
   const clients = new ClientTable(state, store.tables.spilledClients);
   const system = store.tables.system.openView();
@@ -63,7 +64,7 @@ export async function loadSystem(
     }
     clients.sortLoaded();
     const events = await loadEvents(system, store.pacer);
-    return { state, store, clients, events, history: await loadHistory(system, store.pacer, historyLimits) };
+    return { state, store, clients, events, history: kept ?? (await loadHistory(system, store.pacer, historyLimits)) };
   } finally {
     system.close();
   }

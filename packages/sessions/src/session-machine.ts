@@ -22,6 +22,7 @@ import { EventLog, type EventPageBounds } from './events/event-log.ts';
 import { RecentChanges } from './events/recent-changes.ts';
 import { hashId } from './hash.ts';
 import { SessionHistory } from './history/session-history.ts';
+import { historyAfterSnapshot } from './history/stored-history.ts';
 import { type Loaded, loadMachine, loadSystem } from './machine-loader.ts';
 import { encodeState, infoOf, type MachineState, type StateInfo } from './machine-state.ts';
 import { FinalDeletions } from './policies/final-deletions.ts';
@@ -135,7 +136,8 @@ export class SessionMachine {
   }
 
   /**
-   * Replaces the engine's contents by a snapshot, and closes its previous machine. A failure leaves the engine empty.
+   * Replaces the engine's contents by a snapshot, and closes its previous machine, whose history of ended sessions it
+   * keeps. A failure leaves the engine empty.
    * @param chunks the output of another machine's `snapshotChunks`
    * @param eventRows the event log to keep when converting an engine from the storage format of release 0.1.0
    * @throws {RequestError} CORRUPT when totals or hashes do not match, UPGRADE_REQUIRED
@@ -151,14 +153,15 @@ export class SessionMachine {
 
   /** The slow part of `install`. The returned function commits it; a crash before that leaves the engine empty. */
   static async stage(engine: Engine, chunks: AsyncIterable<Uint8Array>, options: SessionMachineOptions) {
-    await owners.get(engine)?.close();
+    const previous = owners.get(engine);
+    await previous?.close();
     const staged = await stageSnapshot(engine, chunks, options);
-    return async (eventRows: readonly EnginePair[] = []): Promise<SessionMachine> =>
-      new SessionMachine(
-        engine,
-        options,
-        await loadSystem(staged.state, await staged.commit(eventRows), options.history),
-      );
+    const { state } = staged;
+    return async (eventRows: readonly EnginePair[] = []): Promise<SessionMachine> => {
+      const { history, rows } = historyAfterSnapshot(previous?.history.handOver(), options.history, state.revision);
+      const store = await staged.commit([...eventRows, ...rows]);
+      return new SessionMachine(engine, options, await loadSystem(state, store, options.history, history));
+    };
   }
 
   get appliedIndex(): LogIndex {

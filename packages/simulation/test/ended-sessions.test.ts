@@ -19,22 +19,64 @@ describe('the history of ended sessions in virtual time', function () {
     return { devices: items.map(({ device }) => device), completeSince: completeSince ?? assert.fail() };
   }
 
-  it('is completed by the other members on a node that joined by a snapshot, and shows the gap without them', async () => {
-    cluster = await VirtualCluster.start();
-    const [first, second, third] = cluster.running.map(({ machine }) => machine) as [Machine, Machine, Machine];
-    await logInAndOut(first, 'before');
-    const { completeSince } = await read(first);
-    for (const machine of [second, third]) {
-      cluster.operator.reinstall(machine);
-      await cluster.settle();
-    }
-    await logInAndOut(second, 'after');
-    assert.deepEqual(await read(third), { devices: ['after', 'before'], completeSince });
+  const machines = () => cluster.running.map(({ machine }) => machine) as [Machine, Machine, Machine];
 
-    await cluster.complete(first.stop());
-    const alone = await read(third);
-    assert.deepEqual(alone.devices, ['after']);
-    assert.ok(alone.completeSince > completeSince + 100);
+  /** Ends a session while a node is stopped, and writes so much that the node then needs a snapshot. */
+  async function restartBySnapshot(machine: Machine, device: string): Promise<void> {
+    const { appliedIndex } = machine.node?.replica.machine ?? assert.fail();
+    await cluster.complete(machine.stop());
+    await cluster.until(() => cluster.leader !== undefined);
+    const [other] = machines();
+    await logInAndOut(other, device);
+    while (cluster.running.some(({ node }) => node.stored.log.firstIndex() <= appliedIndex + 10))
+      await cluster.complete(cluster.requester(other).store('filler', 'x'.repeat(8_000)));
+    machine.start();
+    await cluster.settle();
+  }
+
+  async function replace(machine: Machine): Promise<void> {
+    cluster.operator.reinstall(machine);
+    await cluster.settle();
+    await cluster.run(1_000);
+  }
+
+  it('survives a rolling restart in which each node installs a snapshot', async () => {
+    cluster = await VirtualCluster.start({ logKeepBytes: 16_384, logSegmentBytes: 16_384 });
+    const all = machines();
+    await logInAndOut(all[0], 'before');
+    const { completeSince } = await read(all[0]);
+    for (const [at, machine] of all.entries()) await restartBySnapshot(machine, `${at}`);
+    for (const machine of all)
+      assert.deepEqual(await read(machine), { devices: ['2', '1', '0', 'before'], completeSince });
+  });
+
+  for (const hasDiskEngine of [true, false]) {
+    it(`survives the replacement of all nodes in turn, ${hasDiskEngine ? 'on disk' : 'in memory'}`, async () => {
+      cluster = await VirtualCluster.start({ hasDiskEngine });
+      const all = machines();
+      await logInAndOut(all[0], 'before');
+      const endedByMs = all[0].node?.replica.machine.logTimeMs ?? assert.fail();
+      for (const [at, machine] of all.entries()) {
+        await replace(machine);
+        await logInAndOut(machine, `${at}`);
+      }
+      for (const machine of all) {
+        const { devices, completeSince } = await read(machine);
+        assert.deepEqual(devices, ['2', '1', '0', 'before']);
+        assert.ok(completeSince < endedByMs);
+      }
+    });
+  }
+
+  it('saves a copy without waiting for further writes', async () => {
+    cluster = await VirtualCluster.start();
+    const [first, second] = machines();
+    await logInAndOut(first, 'before');
+    await replace(second);
+    await cluster.run(1_000);
+    const { history } = second.node?.replica.machine ?? assert.fail();
+    assert.ok(history.sizeBytes > 0);
+    assert.equal(history.dirtyBytes, 0);
   });
 
   it('has an expired session that no sweep has removed', async () => {

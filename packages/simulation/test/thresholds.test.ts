@@ -39,6 +39,12 @@ const BATCHED_GETS: ProfileOptions = {
   thresholds: ['proxy.getBatchKeysMin', 'redis.getBatchBytes'],
 };
 const SLOW_LEADERS: ProfileOptions = { workload: 'counters', seconds: 1, faults: ['slow-leaders'] };
+const SNAPSHOTS: ProfileOptions = {
+  workload: 'sessions',
+  seconds: 8,
+  faults: ['isolation', 'lag', 'restart'],
+  faultEveryMs: 1_000,
+};
 /** Thresholds that need one particular workload or fault. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.clockIdleMs': STEPPED_BACK,
@@ -95,6 +101,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.loadSliceMs': PACED_READS,
   'replica.slowReadTurnMs': PACED_READS,
   'replica.listPagesMax': PACED_READS,
+  'sessions.historyCopyBytes': SNAPSHOTS,
+  'sessions.historyPeriodsMax': SNAPSHOTS,
   'sessions.keptTouches': { workload: 'sessions', nodes: 1 },
   'sessions.missedDeletionBytes': RESTORES,
   'replica.tombstoneBytesMax': RESTORES,

@@ -10,9 +10,10 @@ import { ClusterEvents } from '../status/cluster-events.ts';
 import { ClusterView } from '../status/cluster-view.ts';
 import { NodeDescriptors } from '../status/node-descriptors.ts';
 import type { MemberContext } from './context.ts';
+import { HistoryCopier } from './history-copier.ts';
 import type { PeerNetwork } from './peer-network.ts';
 
-/** Manages the cluster: status, joins, membership changes, quorum monitoring and consistency checks. */
+/** Manages the cluster: status, joins, membership changes, quorum monitoring, consistency checks and copies of the history. */
 export class ClusterServices {
   readonly clusterEvents: ClusterEvents;
   readonly majority: MajorityWatch;
@@ -21,6 +22,7 @@ export class ClusterServices {
   readonly descriptors: NodeDescriptors;
   readonly check: ConsistencyCheck;
   readonly administration: Administration;
+  readonly #historyCopier: HistoryCopier;
 
   /** @param drainHere directs clients and load balancers away from this node for `forMs` */
   constructor(
@@ -92,6 +94,11 @@ export class ClusterServices {
         return parseNodeInfo((await queries.query(nodeId, { kind: 'facts' })).json).drained === true;
       },
     });
+    this.#historyCopier = new HistoryCopier({
+      ...common,
+      history: () => machine().history,
+      peers: () => network.connectedPeers(),
+    });
     queries.handle('hashes-at', async ({ index }) => ({ shardHashes: await this.check.ownHashesAt(index) }));
     queries.handle('drain', ({ forMs }) => {
       drainHere(forMs);
@@ -101,6 +108,7 @@ export class ClusterServices {
 
   start(): void {
     this.descriptors.start();
+    this.#historyCopier.start();
   }
 
   /** Call it when startup has completed. */
@@ -118,5 +126,6 @@ export class ClusterServices {
   close(): void {
     this.descriptors.close();
     this.majority.close();
+    this.#historyCopier.close();
   }
 }

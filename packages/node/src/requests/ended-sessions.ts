@@ -25,8 +25,8 @@ export interface EndedSessionsPorts {
 }
 
 /**
- * Answers the `history` query. A node records only the entries that it applies itself, so it asks the other members for
- * the time before it joined, installed a snapshot or was upgraded.
+ * Answers the `history` query. A node asks the other members for the time before its newest period, because it may not
+ * have copied a gap yet, and cannot copy one from a member of release 0.10.0.
  */
 export class EndedSessions {
   readonly #ports: EndedSessionsPorts;

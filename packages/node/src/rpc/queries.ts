@@ -2,9 +2,23 @@
 import { parts } from '@holdfast/protocol';
 import type { LogIndex, NodeId } from '@holdfast/raft';
 import type { NumberedPublication, OtherListener } from '@holdfast/redis';
+import type { CopyBatch, CopyRequest } from '@holdfast/sessions';
 import { joinReply, joinRequest, member } from '../membership/join-protocol.ts';
 import type { Member } from '../membership/member-directory.ts';
-import { added, boolean, bytes, each, integer, list, mapped, members, nested, type Part, text } from './schema.ts';
+import {
+  added,
+  boolean,
+  bytes,
+  each,
+  integer,
+  list,
+  mapped,
+  members,
+  nested,
+  orNull,
+  type Part,
+  text,
+} from './schema.ts';
 
 interface Query<Request, Response> {
   readonly request: Part<Request>;
@@ -74,6 +88,15 @@ const confirmation: Part<{ readonly configurationIndex: LogIndex; readonly membe
   },
   read: (from, name) => (from.boolean('found') ? confirmed.read(from, name) : null),
 };
+const copyRequest = members<CopyRequest>({
+  afterRevision: integer,
+  before: nested(members({ revision: integer, order: integer })),
+});
+const copyBatch = members<CopyBatch>({
+  period: nested(members({ afterRevision: integer, revision: integer, sinceMs: parts.integerOrNull })),
+  order: integer,
+  pages: nested(each(bytes)),
+});
 
 export const queries = {
   /** Returns the shard hashes that the peer recorded at the `mark` log entry `index`. It first waits to apply that entry. */
@@ -98,6 +121,8 @@ export const queries = {
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** Searches the peer's own history of ended sessions. */
   history: query(1_000, members({ json: text }), members({ json: text })),
+  /** One batch of the peer's own history of ended sessions, for a gap in the sender's. */
+  'history-pages': query(5_000, copyRequest, members({ batch: orNull(nested(copyBatch)) })),
   /** A join, forwarded to the leader. */
   'allocate-member': query(12_000, joinRequest, mapped(bytes, joinReply.encode, joinReply.decode)),
   /** Tells a peer that is about to be stopped to send its clients elsewhere. */

@@ -166,7 +166,8 @@ export class StateKeeper {
     this.#retention.onTick();
     // A checkpoint that was already running may have freed the space.
     this.#isSpaceWanted &&= this.#retention.canShrink;
-    if (this.#urgency !== 'routine' || this.#pace.isDue || this.#pace.isOverdue) this.#checkpointInBackground();
+    const isDue = this.#pace.isDue || this.#pace.isOverdue || machine().history.hasUnsavedCopy;
+    if (this.#urgency !== 'routine' || isDue) this.#checkpointInBackground();
     else if (machine().needsCompaction) this.#inBackground(async () => {});
   }
 

@@ -110,7 +110,7 @@ export class Flusher {
     if (this.#ports.isApplying()) throw new Error('a flush in the middle of an entry');
     const { appliedIndex } = state;
     const progress = progressOf(state);
-    const hasChanges = store.hasChanges || history.hasObsolete;
+    const hasChanges = store.hasChanges || history.hasObsolete || history.hasUnsavedCopy;
     if (appliedIndex === this.#flushedIndex && progress === this.#flushedProgress && !hasChanges) return;
     if (!this.hasSpace(0)) throw noSpace();
     // All parts are captured synchronously, so they belong to one applied index.

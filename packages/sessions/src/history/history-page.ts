@@ -1,5 +1,6 @@
 import { viewOf } from '@holdfast/base';
-import { type EndCause, type EventCursor, endCauses } from '@holdfast/protocol';
+import { type EndCause, type EventCursor, endCauses, isBefore } from '@holdfast/protocol';
+import { historyKey } from '../engine/keys.ts';
 import { hashId } from '../hash.ts';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
@@ -30,6 +31,8 @@ export class HistoryPage {
   writtenBytes = 0;
   firstRevision = 0;
   lastRevision = 0;
+  #firstOrder = 0;
+  #lastOrder = 0;
   /** The latest time at which one of its sessions ended. */
   endedAtMax = 0;
   readonly #bytes: PackWriter;
@@ -50,9 +53,21 @@ export class HistoryPage {
     const { bytes, view } = page.#bytes;
     for (let at = 0; at < value.length; at += HEAD_BYTES + view.getUint16(at)) {
       reader.open(bytes, at + HEAD_BYTES);
-      page.#note(view.getInt32(at + 2), reader.integer(), reader.integer());
+      page.#note(view.getInt32(at + 2), reader.integer(), reader.integer(), reader.integer());
     }
     return page;
+  }
+
+  /** A page that is not stored yet, with endings from another node. */
+  static copyOf(contents: Uint8Array): HistoryPage {
+    const { revision, order } = positionAt(contents, 0);
+    const page = HistoryPage.load(historyKey(revision, order), contents);
+    page.writtenBytes = 0;
+    return page;
+  }
+
+  get first(): EventCursor {
+    return { revision: this.firstRevision, order: this.#firstOrder };
   }
 
   get sizeBytes(): number {
@@ -80,7 +95,13 @@ export class HistoryPage {
     to.view.setUint16(start, to.length - start - HEAD_BYTES);
     const userHash = ending.user === null ? EVERY_USER : hashId(ending.user);
     to.view.setInt32(start + 2, userHash);
-    this.#note(userHash, ending.revision, ending.endedAt);
+    this.#note(userHash, ending.revision, ending.endedAt, ending.order);
+  }
+
+  /** Whether a position lies between those of the first and the last ending, inclusive. */
+  spans(position: EventCursor): boolean {
+    const last = { revision: this.lastRevision, order: this.#lastOrder };
+    return !isBefore(position, this.first) && !isBefore(last, position);
   }
 
   mayConcern(userHash: number): boolean {
@@ -92,11 +113,13 @@ export class HistoryPage {
     this.#bytes.trim();
   }
 
-  #note(userHash: number, revision: number, endedAt: number): void {
+  #note(userHash: number, revision: number, endedAt: number, order: number): void {
     this.#filter[byteOf(userHash)] = (this.#filter[byteOf(userHash)] ?? 0) | bitOf(userHash);
     this.#concernsEveryUser ||= userHash === EVERY_USER;
+    if (this.firstRevision === 0) this.#firstOrder = order;
     this.firstRevision ||= revision;
     this.lastRevision = revision;
+    this.#lastOrder = order;
     this.endedAtMax = Math.max(this.endedAtMax, endedAt);
   }
 }
@@ -114,6 +137,28 @@ export function endingsOf(contents: Uint8Array, user: string): Ending[] {
     if (ending.user === user || ending.user === null) endings.push(ending);
   }
   return endings;
+}
+
+/** Views of the runs of consecutive endings in a page's contents whose positions are selected, oldest first. */
+export function runsOf(contents: Uint8Array, isSelected: (position: EventCursor) => boolean): Uint8Array[] {
+  const view = viewOf(contents);
+  const runs: Uint8Array[] = [];
+  let start = 0;
+  for (let at = 0, end = 0; at < contents.length; at = end) {
+    end = at + HEAD_BYTES + view.getUint16(at);
+    if (isSelected(positionAt(contents, at))) continue;
+    if (start < at) runs.push(contents.subarray(start, at));
+    start = end;
+  }
+  if (start < contents.length) runs.push(contents.subarray(start));
+  return runs;
+}
+
+function positionAt(contents: Uint8Array, at: number): EventCursor {
+  reader.open(contents, at + HEAD_BYTES);
+  const revision = reader.integer();
+  reader.skip();
+  return { revision, order: reader.integer() };
 }
 
 function byteOf(userHash: number): number {

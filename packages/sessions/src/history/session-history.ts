@@ -1,46 +1,42 @@
-import type { EndCause, SessionMetadata } from '@holdfast/protocol';
+import { deviceIn, type EndCause, isBefore, type SessionMetadata } from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
 import { historyHeadKey, historyKey } from '../engine/keys.ts';
 import type { MachineState } from '../machine-state.ts';
+import { batchOf, type CopyBatch, type CopyRequest, firstRequest, missingPages, nextRequest } from './history-copy.ts';
 import { type Ending, HistoryPage } from './history-page.ts';
 import { type FoundItem, type HistorySearch, searchPages } from './history-search.ts';
-import {
-  type Coverage,
-  coverageWithout,
-  encodeHead,
-  type HistoryLimits,
-  PAGE_OVERHEAD_BYTES,
-  type StoredHistory,
-} from './stored-history.ts';
+import { type Period, Periods } from './periods.ts';
+import { type HistoryLimits, headRow, isEnabledBy, PAGE_OVERHEAD_BYTES, type StoredHistory } from './stored-history.ts';
 
-const DEVICE_TAG = 'device:';
 const PAGE_BYTES = 16_384;
 /** Pages are dropped whole, so one takes at most this share of the size limit, and of the retention period. */
 const PAGE_SHARE = 1 / 32;
 const off: HistoryLimits = { retentionMs: 0, sizeBytesMax: 0 };
 
-/** What one node knows about a user's ended sessions. */
-export interface LocalHistory extends Coverage {
+/** What one node knows about a user's ended sessions. The period is its newest, so it includes no gap. */
+export interface LocalHistory extends Period {
   readonly items: readonly FoundItem[];
 }
 
 /**
  * The ended sessions that had a user, bounded by size and age. Like the event log, it is written during apply, saved
- * with each checkpoint, and excluded from hashes and snapshots. No command depends on it.
+ * with each checkpoint, and excluded from hashes and snapshots. No command depends on it. It outlasts the
+ * installation of a snapshot, and the endings that the snapshot skipped are copied from other members.
  */
 export class SessionHistory {
   readonly limits: HistoryLimits;
   readonly isEnabled: boolean;
   readonly #state: Pick<MachineState, 'revision' | 'logTimeMs'>;
   readonly #yieldTurn: () => Promise<void>;
-  /** Oldest first. */
+  /** Oldest first. No two have an ending in common. */
   readonly #pages: HistoryPage[];
   /** The last page while it accepts endings, and the log time at which it began. */
   #open: HistoryPage | undefined;
   #openedAtMs = 0;
   #sizeBytes = 0;
   #unwrittenBytes = 0;
-  #start: Omit<Coverage, 'revision'>;
+  #hasUnsavedCopy = false;
+  readonly #periods: Periods;
   /** The keys of stored rows that the next checkpoint deletes. */
   #obsolete: Uint8Array[];
   /** The position of the last ending. */
@@ -50,24 +46,25 @@ export class SessionHistory {
   /** @param limits default: those of the stored history, so that an offline command neither cuts nor starts one */
   constructor(
     state: Pick<MachineState, 'revision' | 'logTimeMs'>,
-    { head, hasHeadRow, pages, unusable }: StoredHistory,
+    stored: StoredHistory,
     limits: HistoryLimits | undefined,
     yieldTurn: () => Promise<void>,
   ) {
     this.#state = state;
     this.#yieldTurn = yieldTurn;
-    this.limits = limits ?? head ?? off;
-    this.isEnabled = this.limits.retentionMs > 0 && this.limits.sizeBytesMax > 0;
-    this.#pages = [...pages];
-    this.#obsolete = [...unusable];
-    for (const page of pages) this.#sizeBytes += page.sizeBytes + PAGE_OVERHEAD_BYTES;
-    // A release without a history leaves these rows alone, so after a rollback, the head is older than the state.
-    const isCurrent = head?.revision === state.revision;
-    this.#start = isCurrent ? head : { afterRevision: state.revision, sinceMs: null };
+    this.limits = limits ?? stored.limits ?? off;
+    this.isEnabled = isEnabledBy(this.limits);
+    this.#pages = [...stored.pages];
+    this.#obsolete = [...stored.unusable];
+    for (const page of stored.pages) this.#sizeBytes += page.sizeBytes + PAGE_OVERHEAD_BYTES;
+    // Turning the history off deletes the head, so without one, everything up to the state counts as erased.
+    this.#periods = stored.periods ?? new Periods(state.revision, []);
+    // This leaves a gap if the head is older than the state: after a snapshot, or a release without a history.
+    this.#periods.add({ afterRevision: state.revision, revision: Number.POSITIVE_INFINITY, sinceMs: null });
     if (this.isEnabled) this.#trim(state.logTimeMs);
     else {
       while (this.#pages.length > 0) this.#dropOldest();
-      if (hasHeadRow) this.#obsolete.push(historyHeadKey());
+      if (stored.periods !== undefined) this.#obsolete.push(historyHeadKey());
     }
   }
 
@@ -85,12 +82,30 @@ export class SessionHistory {
     return this.#obsolete.length > 0;
   }
 
+  /** Whether something was copied from another member since the last checkpoint. The log cannot replay that. */
+  get hasUnsavedCopy(): boolean {
+    return this.#hasUnsavedCopy;
+  }
+
+  /** The endings up to this revision were erased or dropped, and are not copied back. */
+  get floorRevision(): number {
+    return this.#periods.floorRevision;
+  }
+
+  get hasGaps(): boolean {
+    return this.isEnabled && this.#periods.gaps().length > 0;
+  }
+
+  /** The ranges of revisions of which it has every ending, oldest first. */
+  periods(): Period[] {
+    return this.isEnabled ? this.#periods.upTo(this.#state.revision) : [];
+  }
+
   /** Call before the state's log time advances to that of the next entry. */
   beginEntry(timeMs: number): void {
     if (!this.isEnabled) return;
     // The period begins here, and not at the state's last entry: a recovery may have dropped sessions in between.
-    if (this.#start.sinceMs === null)
-      this.#start = { ...this.#start, sinceMs: Math.max(timeMs, this.#state.logTimeMs + 1) };
+    if (!this.#periods.hasBegun) this.#periods.begin(Math.max(timeMs, this.#state.logTimeMs + 1));
     if (timeMs - this.#openedAtMs > PAGE_SHARE * this.limits.retentionMs) this.#closePage();
     this.#trim(timeMs);
   }
@@ -125,8 +140,9 @@ export class SessionHistory {
 
   /** Searches the history as it is at the call. */
   async read(search: HistorySearch): Promise<LocalHistory> {
-    const coverage = this.#coverage();
-    return { ...coverage, items: await searchPages(this.#pages, search, this.#yieldTurn) };
+    const { revision } = this.#state;
+    const newest = this.periods().at(-1) ?? { afterRevision: revision, revision, sinceMs: null };
+    return { ...newest, items: await searchPages(this.#pages, search, this.#yieldTurn) };
   }
 
   /** The writes that persist all changes since the last call. Later changes do not affect them. */
@@ -134,20 +150,58 @@ export class SessionHistory {
     const writes: EngineWrite[] = this.#obsolete.map((key) => ({ type: 'del', key }));
     this.#obsolete = [];
     this.#unwrittenBytes = 0;
+    this.#hasUnsavedCopy = false;
     for (const page of this.#pages) {
       if (page.writtenBytes === page.sizeBytes) continue;
       page.writtenBytes = page.sizeBytes;
       writes.push({ type: 'put', key: page.key, value: page.contents });
     }
-    if (this.isEnabled)
-      writes.push({ type: 'put', key: historyHeadKey(), value: encodeHead({ ...this.limits, ...this.#coverage() }) });
+    if (this.isEnabled) writes.push({ type: 'put', ...headRow(this.limits, this.#periods, this.#state.revision) });
     return writes;
   }
 
-  #coverage(): Coverage {
-    const { revision } = this.#state;
-    if (!this.isEnabled) return { afterRevision: revision, revision, sinceMs: null };
-    return { afterRevision: this.#start.afterRevision, revision, sinceMs: this.#start.sinceMs };
+  /** Passes the pages on to the machine that replaces this one with a snapshot. */
+  handOver(): StoredHistory {
+    this.#closePage();
+    const periods = new Periods(this.floorRevision, this.periods());
+    return { limits: this.limits, periods, pages: [...this.#pages], unusable: [] };
+  }
+
+  /** The next batch of a copy for another member. Null if this node covers none of the requested revisions. */
+  batchFor(request: CopyRequest): CopyBatch | null {
+    return batchOf(this.#pages, this.periods(), request);
+  }
+
+  /**
+   * Copies what one other member has of the gaps, newest first, until the size or age limit is reached.
+   * @param fetch returns the result of that member's `batchFor`
+   * @returns the number of batches that were added
+   * @throws what `fetch` threw; the batches before it are kept
+   */
+  async fillGaps(fetch: (request: CopyRequest) => Promise<CopyBatch | null>): Promise<number> {
+    let batches = 0;
+    for (const gap of this.isEnabled ? this.#periods.gaps() : []) {
+      for (let request: CopyRequest | undefined = firstRequest(gap); request !== undefined; batches += 1) {
+        const batch = await fetch(request);
+        // Once a limit has dropped endings of this gap, or later ones, the batch would not complete what it claims.
+        if (batch === null || this.floorRevision > gap.afterRevision) break;
+        this.#addCopy(batch);
+        request = nextRequest(request, batch);
+      }
+    }
+    return batches;
+  }
+
+  #addCopy(batch: CopyBatch): void {
+    for (const page of missingPages(batch, this.#pages)) {
+      this.#pages.splice(this.#pages.findLastIndex((held) => isBefore(held.first, page.first)) + 1, 0, page);
+      this.#sizeBytes += page.sizeBytes + PAGE_OVERHEAD_BYTES;
+      this.#unwrittenBytes += page.sizeBytes;
+    }
+    if (batch.period.afterRevision < batch.period.revision) this.#periods.add(batch.period);
+    this.#hasUnsavedCopy = true;
+    while (this.#sizeBytes > this.limits.sizeBytesMax) this.#dropOldest();
+    this.#trim(this.#state.logTimeMs);
   }
 
   #next(revision: number): number {
@@ -190,10 +244,10 @@ export class SessionHistory {
     if (page === this.#open) this.#open = undefined;
     if (page.writtenBytes > 0) this.#obsolete.push(page.key);
     this.#sizeBytes -= page.sizeBytes + PAGE_OVERHEAD_BYTES;
-    this.#start = coverageWithout(this.#start, page);
+    this.#periods.drop(page);
   }
 }
 
 function deviceOf({ tags }: SessionMetadata): string | null {
-  return tags.find((tag) => tag.startsWith(DEVICE_TAG))?.slice(DEVICE_TAG.length) ?? null;
+  return deviceIn(tags) ?? null;
 }

@@ -136,8 +136,8 @@ class Installation {
   }
 
   /** Writes the checkpoint that makes the installed state valid. */
-  async commit(eventRows: readonly EnginePair[]): Promise<TableStore> {
-    await this.store.checkpoint(this.state, [eventRows.map((row) => ({ type: 'put', ...row }))]);
+  async commit(systemRows: readonly EnginePair[]): Promise<TableStore> {
+    await this.store.checkpoint(this.state, [systemRows.map((row) => ({ type: 'put', ...row }))]);
     this.store.caches.setEnabled(true);
     return this.store;
   }

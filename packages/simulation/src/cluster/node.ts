@@ -6,6 +6,7 @@ import { watchCopies } from '../invariants/copies.ts';
 import { checkLease } from '../invariants/leases.ts';
 import { watchResponses } from '../invariants/one-response.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
+import { checkKeptHistory } from '../invariants/session-history.ts';
 import type { Violation } from '../invariants/violation.ts';
 import { watchExecutions } from '../model/ledger.ts';
 import type { TriggerKind } from '../world/triggers.ts';
@@ -76,6 +77,7 @@ export class RunningNode {
     const seen = this.#seen;
     const { applied } = seen;
     if (this.replica.machine !== seen.machine) {
+      checkKeptHistory(`n${seen.nodeId}`, seen.machine.history, this.replica.machine.history);
       counts.statesSent += 1;
       this.#fire('snapshot');
     }

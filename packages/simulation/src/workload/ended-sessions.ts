@@ -1,7 +1,9 @@
 /** Reads the history of ended sessions through every node, and compares it with the model. */
 import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { type HistoryItem, isRequestError, isRetryable } from '@holdfast/protocol';
+import type { SessionHistory } from '@holdfast/sessions';
 import type { Machine } from '../cluster/machine.ts';
+import { checkOwnHistories, haveFilledGaps } from '../invariants/session-history.ts';
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
 import type { Ending } from '../model/endings.ts';
@@ -10,6 +12,8 @@ import type { World } from '../world/world.ts';
 const USERS_MAX = 4;
 const PAGES = 3;
 const RETRY_MS = 100;
+/** Several times the longest pause between a node's attempts to fill its gaps. */
+const FILL_MS = 30_000;
 
 /** Every item must have happened, as often as it is listed, and none may be missing since `completeSince`. */
 export async function checkEndedSessions(world: World, machines: readonly Machine[]): Promise<void> {
@@ -33,6 +37,16 @@ export async function checkEndedSessions(world: World, machines: readonly Machin
       if (items.length < wanted.length) counts.historyGaps += 1;
     }
   }
+  for (let waitedMs = 0; !haveFilledGaps([...historiesOf(machines).values()]); waitedMs += RETRY_MS) {
+    if (waitedMs > FILL_MS) throw new Violation('gaps in the history are filled', 'a node lacks what another covers');
+    await world.scheduler.sleep(RETRY_MS);
+  }
+  for (const user of users) await checkOwnHistories(historiesOf(machines), user);
+}
+
+function historiesOf(machines: readonly Machine[]): Map<string, SessionHistory> {
+  const members = machines.flatMap(({ name, node }) => (node?.replica.isRemoved === false ? [{ name, node }] : []));
+  return new Map(members.map(({ name, node }) => [name, node.replica.machine.history]));
 }
 
 async function readAll({ scheduler }: World, machine: Machine, user: string, limit: number) {

@@ -1,0 +1,66 @@
+import type { Clock, Logger, Timer } from '@holdfast/base';
+import { problemOf } from '@holdfast/protocol';
+import type { NodeId } from '@holdfast/raft';
+import type { SessionHistory } from '@holdfast/sessions';
+import type { PeerQueries } from '../rpc/peer-query.ts';
+
+/** How often a node looks for gaps. While some remain, the pause between attempts doubles up to the maximum. */
+const POLL_MS = 250;
+const RETRY_MS_MAX = 8_000;
+
+export interface HistoryCopierPorts {
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Installing a snapshot replaces the history by one with a new gap. */
+  readonly history: () => SessionHistory;
+  readonly queries: Pick<PeerQueries, 'query' | 'handle'>;
+  readonly peers: () => readonly NodeId[];
+}
+
+/**
+ * Fills the gaps in this node's history of ended sessions from the other members, and serves their copies. A gap is a
+ * range of revisions that the node has not applied itself, because it received a snapshot in their place.
+ */
+export class HistoryCopier {
+  readonly #ports: HistoryCopierPorts;
+  #timer: Timer | undefined;
+  #isClosed = false;
+  #lastAttempt: { readonly history: SessionHistory; readonly atMs: number; readonly pauseMs: number } | undefined;
+
+  constructor(ports: HistoryCopierPorts) {
+    this.#ports = ports;
+    ports.queries.handle('history-pages', (request) => ({ batch: ports.history().batchFor(request) }));
+  }
+
+  start(): void {
+    if (this.#isClosed) return;
+    this.#timer = this.#ports.clock.after(POLL_MS, () => void this.#fillGaps().then(() => this.start()));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#timer?.cancel();
+  }
+
+  async #fillGaps(): Promise<void> {
+    const { clock, log, peers } = this.#ports;
+    const history = this.#ports.history();
+    const last = this.#lastAttempt?.history === history ? this.#lastAttempt : undefined;
+    if (!history.hasGaps || (last !== undefined && clock.monotonicMs() < last.atMs + last.pauseMs)) return;
+    let batches = 0;
+    for (const nodeId of peers()) {
+      try {
+        batches += await history.fillGaps(async (request) => {
+          const { batch } = await this.#ports.queries.query(nodeId, { kind: 'history-pages', ...request });
+          return this.#isClosed || this.#ports.history() !== history ? null : batch;
+        });
+      } catch (error) {
+        // A member of release 0.10.0 refuses the query.
+        log('debug', 'failed to copy the history of ended sessions', { nodeId, problem: problemOf(error) });
+      }
+    }
+    if (batches > 0) log('info', 'copied the history of ended sessions from other members');
+    const pauseMs = last === undefined ? POLL_MS : Math.min(2 * last.pauseMs, RETRY_MS_MAX);
+    this.#lastAttempt = { history, atMs: clock.monotonicMs(), pauseMs };
+  }
+}
