@@ -33,6 +33,14 @@ export const storageTests: StressTests = {
     size: 200_000,
     load: async () => (await import('../snapshot.ts')).proveSnapshot,
   },
+  history: {
+    does: 'Restarts and then replaces three encrypted nodes in turn while users log out, each with a snapshot, and erases their history (rolling). Upgrades from 0.10.0 and rolls back across a gap (upgrade). Option: --only.',
+    passesIf:
+      'no ended session is lost or listed twice, an erased one is not copied back, and both releases report a gap that no node can fill',
+    minutes: 2,
+    smoke: '--only rolling',
+    program: 'e2e/src/history/main.ts',
+  },
   backup: {
     does: 'Takes a full and three incremental backups of SIZE sessions under load, and restores them.',
     passesIf: 'each point-in-time restore matches an independent record; every flipped byte is detected',
