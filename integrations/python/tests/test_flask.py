@@ -4,10 +4,18 @@ from datetime import timedelta
 from unittest import TestCase
 from unittest.mock import patch
 
-from flask import Flask, session
-from flask_login import FlaskLoginClient, LoginManager, UserMixin, current_user, login_user, logout_user
+from flask import Flask, g, session
+from flask_login import (
+    AnonymousUserMixin,
+    FlaskLoginClient,
+    LoginManager,
+    UserMixin,
+    current_user,
+    login_user,
+    logout_user,
+)
 
-from holdfast_logins import ConfigurationError, ReauthenticationRequiredError, ServerError
+from holdfast_logins import ConfigurationError, LoginsError, ReauthenticationRequiredError, ServerError
 from holdfast_logins._memory import MemoryRecords
 from holdfast_logins.flask import HoldfastLogins
 
@@ -114,6 +122,75 @@ class FlaskTest(TestCase):
             with self.app.test_request_context(headers={"Cookie": f"session={cookie}"}):
                 self.assertEqual(current_user.get_id(), expected)
             self.end_all("ann")
+
+    def test_an_anonymous_login_is_no_error(self):
+        for client in (self.app.test_client(), self.logged_in("ann")):
+            self.assertEqual(self.visit(client, lambda: login_user(AnonymousUserMixin(), force=True)), "")
+            self.assertEqual(self.visit(client), "")
+        self.assertEqual(self.end_all("ann"), 0)
+
+    def test_a_refusal_issues_no_session_cookie(self):
+        client = self.logged_in("ann", remember=True)
+        self.end_all("ann")
+        self.assertEqual(self.visit(client), "")
+        self.assertEqual([client.get_cookie(name) for name in ("session", "remember_token", OWN_COOKIE)], [None] * 3)
+
+    def test_strong_protection_ends_the_record(self):
+        self.app.config["SESSION_PROTECTION"] = "strong"
+        client = self.logged_in("ann")
+        client.environ_base["REMOTE_ADDR"] = "192.0.2.1"
+        self.assertEqual(self.visit(client), "")
+        self.assertEqual(self.end_all("ann"), 0)
+
+    def test_a_late_mark_for_a_machine_is_an_error(self):
+        def log_in():
+            login_user(Account("ann"))
+            logins.mark_as_machine()
+
+        self.assertRaisesRegex(LoginsError, "before login_user", self.visit, self.app.test_client(), log_in)
+
+    def test_a_failed_renewal_does_not_fail_the_page(self):
+        client = self.logged_in("ann")
+        with patch.object(MemoryRecords, "check", side_effect=[True, ServerError]), self.assertLogs("holdfast_logins"):
+            self.assertEqual(self.visit(client, lambda: session.update(_holdfast_renewed=0)), "ann")
+
+    def test_the_user_function_runs_after_the_application_has_found_its_tenant(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"{g.tenant}:{user.id}"
+        tenant = "north"
+        self.app.before_request(lambda: setattr(g, "tenant", tenant))
+        client = self.logged_in("ann", remember=True)
+        self.assertEqual(self.visit(client), "ann")
+        client.delete_cookie("session")
+        self.assertEqual(self.visit(client), "ann")
+        # The stand-in admits a login without a secret, so it is the list that shows whose login this is.
+        tenant = "south"
+        self.visit(client, lambda: self.assertEqual(logins.devices(), []))
+
+    def test_a_page_costs_one_check_with_the_user_function(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
+        client = self.logged_in("ann", remember=True)
+        with patch.object(MemoryRecords, "check", return_value=True) as check:
+            self.assertEqual(self.visit(client), "ann")
+        self.assertEqual(check.call_count, 1)
+
+    def test_a_login_after_a_vanished_user_is_a_device(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
+        client = self.logged_in("ann")
+        self.vanished.add("ann")
+        self.visit(client, lambda: current_user.is_anonymous and login_user(Account("bob")))
+        self.visit(client, lambda: self.assertFalse(logins.devices()[0].is_impersonation))
+        self.assertRaisesRegex(LoginsError, "user_loader finds none", self.end_all, "ann")
+        self.assertEqual(self.end_all(Account("ann")), 1)
+
+    def test_a_failing_function_fails_the_login(self):
+        for setting in ("HOLDFAST_LIMIT", "HOLDFAST_USER"):
+            with self.subTest(setting):
+                self.setUp()
+                self.app.config[setting] = lambda user: 1 / 0
+                self.app.register_error_handler(ZeroDivisionError, lambda _: (f"failed {current_user.get_id()}", 500))
+                client = self.app.test_client()
+                self.assertEqual(self.visit(client, lambda: login_user(Account("ann"))), "failed None")
+                self.assertEqual(self.visit(client), "")
 
     def test_the_transition_runs_once(self):
         def run(users):

@@ -1,18 +1,23 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Framework, Removal } from '../framework.ts';
+import type { Variant } from '../cases/index.ts';
+import type { Removal } from '../framework.ts';
+import { anonymousLogin, expiryFollowsCookie, passwordForm } from './flask-cases.ts';
 import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
 
-const inExtension = (name: Removal['case'], what: string, from: string, to: string): Removal =>
+const inRequests = (name: string, what: string, from: string, to: string): Removal =>
+  removal(name, what, '_flask/requests.py', from, to);
+const inExtension = (name: string, what: string, from: string, to: string): Removal =>
   removal(name, what, 'flask.py', from, to);
-const REFUSAL = '            _refuse()\n            return';
 
-const flask: Framework = {
+const flask: Variant = {
   ...python,
   prepare: installPackage,
   files: {
     'recipe.py': ['flask-client', 'flask'],
     'logins.py': ['flask-logins', 'flask-devices'],
+    'authenticated.py': ['flask-authenticated'],
+    'tenants.py': ['flask-tenants'],
     'devices.html': ['flask-devices-template'],
   },
   replacements({ SESSIONS_URL }) {
@@ -21,44 +26,70 @@ const flask: Framework = {
     return { '"127.0.0.1", password="TOKEN"': `"${hostname}", ${port}, password="${password}"${database}` };
   },
   command: ({ workspace }) => pythonShop('flask', installedIn(workspace)),
-  transition({ workspace, directory }, users) {
+  transition({ workspace, directory, settings: { TENANT } }, users) {
     writeFileSync(join(directory, 'users.txt'), users.join('\n'));
-    return [...pythonShop('flask', installedIn(workspace)), 'holdfast', 'transition', '--days=31', 'users.txt'];
+    const options = ['--days=31', ...(TENANT ? [`--tenant=${TENANT}`] : [])];
+    return [...pythonShop('flask', installedIn(workspace)), 'holdfast', 'transition', ...options, 'users.txt'];
+  },
+  ownCases: {
+    'anonymous-login': { run: anonymousLogin },
+    'password-form': { run: passwordForm, isSlow: true, needs: 'chromium' },
   },
   cookies: { session: 'session', login: 'remember_token_holdfast' },
 };
 
 const CLIENT_FIRST = "the application's own RedisCluster fails in its constructor, before the package gets it";
 
-export const flaskVariants: Readonly<Record<string, Framework>> = {
+export const flaskVariants: Readonly<Record<string, Variant>> = {
   'Flask with Flask-Session': {
     ...flask,
     isInCi: true,
     installations: ['file', 'git'],
+    keptByFramework: { 'rule-17': 'a view records its login before it returns the response' },
     removals: [
-      inExtension('rule-1', 'the record of a repeated login', 'start(state.login, user', 'start(None, user'),
-      inExtension('rule-2', 'a new ID for a secret', 'set()):\n        _change_session_id()', 'set()):\n        pass'),
-      inExtension(
+      inRequests('rule-1', 'the record of a repeated login', '            state.login,\n', '            None,\n'),
+      inRequests('rule-2', 'a new ID for a secret', 'set()):\n        _change_session_id()', 'set()):\n        pass'),
+      inRequests(
         'rule-2',
         'an empty session after a refusal',
         '    session.clear()\n',
         '    session.pop("_user_id", None)\n',
       ),
-      inExtension('rule-3', 'a check on every request', '        request_started.connect(_on_request, app)\n', ''),
-      inExtension('rule-4', 'an anonymous request after a refusal', REFUSAL, '            raise NotLoggedInError'),
-      inExtension('rule-5', 'a record for start', 'start().")\n        _on_login(current_app)', 'start().")'),
-      inExtension('logout', 'the end of the record', '_logins().end(state.login)', 'None'),
-      inExtension(
+      inRequests('rule-3', 'a check on every request', '    request_started.connect(_on_request, app)\n', ''),
+      inRequests(
+        'rule-4',
+        'an anonymous request after a refusal',
+        '_refuse()\n            return False',
+        'raise NotLoggedInError',
+      ),
+      inExtension('rule-5', 'a record for start', 'requests.start_login(is_authenticated=is_authenticated)', 'pass'),
+      inRequests('logout', 'the end of the record', 'get_logins().end(state.login)', 'None'),
+      inRequests(
         'rule-8',
         'an exception for tokens',
         'app.after_request(',
-        'flask_login.user_loaded_from_request.connect(lambda _, user: flask_login.login_user(user), app, False)\n        app.after_request(',
+        'flask_login.user_loaded_from_request.connect(lambda _, user: flask_login.login_user(user), app, False)\n    app.after_request(',
       ),
-      inExtension('rule-9', 'an anonymous error page', '        _forget_user()\n        raise', '        raise'),
+      inRequests('rule-9', 'an anonymous error page', '        _forget_user()\n        raise', '        raise'),
+      inRequests('rule-12', 'a check when the user is loaded', 'flask_login.user_accessed.connect(_admit, app)', ''),
+      inRequests('rule-14', "the application's word", 'is_authenticated=is_authenticated,', ''),
+      inExtension('rule-15', 'the function for IDs', ', "USER")', ')'),
+      inExtension('rule-16', 'the end of all records', 'get_logins().end_all(require_user(user))', '0'),
+      inRequests('machine', 'the mark', 'is_machine=state.is_machine,', ''),
+      inRequests(
+        'anonymous-login',
+        'the test for a user',
+        'if _has_user():\n        start_login',
+        'if True:\n        start_login',
+      ),
       ...coreRemovals,
     ],
   },
-  'Flask with cookie sessions': { ...flask, env: { COOKIE_SESSIONS: '1' } },
+  'Flask with cookie sessions': {
+    ...flask,
+    env: { COOKIE_SESSIONS: '1' },
+    ownCases: { ...flask.ownCases, expiry: { run: expiryFollowsCookie, needs: 'tap' } },
+  },
   'Flask with a cluster client': {
     ...flask,
     isCluster: true,

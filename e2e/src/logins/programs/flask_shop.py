@@ -1,14 +1,16 @@
 """The manual's Flask application, with Flask-Login. With arguments, it is the command `flask`."""
 import os
 import sys
+import time
 from logging import INFO, basicConfig
 from pathlib import Path
+from types import SimpleNamespace
 from urllib.request import urlopen
 
 from flask import Flask, flash, get_flashed_messages, jsonify, request, session
 from flask.cli import FlaskGroup
 from flask.globals import request_ctx
-from flask_login import LoginManager, UserMixin, confirm_login, current_user, login_user, logout_user
+from flask_login import AnonymousUserMixin, LoginManager, UserMixin, confirm_login, current_user, login_user, logout_user
 from redis import RedisCluster
 from redis_lock import Lock
 from werkzeug.exceptions import HTTPException
@@ -31,6 +33,8 @@ if env("LOGINS_URL"):
     from holdfast_logins import NotLoggedInError, ReauthenticationRequiredError
 
     app.config.update(HOLDFAST_LIMIT=int(env("LIMIT") or 0) or None, HOLDFAST_LIFETIME=int(env("MAX_AGE_S") or 0) or None)
+    if env("TENANT"):
+        exec(Path("tenants.py").read_text(), manual)
     app.debug = env("LOGINS_URL") == "memory://" and not env("PRODUCTION")
     if env("CLUSTER_CLIENT") and env("LOGINS_URL") != "memory://":
         app.config["HOLDFAST_CLIENT"] = RedisCluster.from_url(env("LOGINS_URL"))
@@ -39,12 +43,17 @@ if env("LOGINS_URL"):
 
 
 class Account(UserMixin):
+    tenant, plan = env("TENANT"), SimpleNamespace(devices=int(env("LIMIT") or 0) or None)
+
     def __init__(self, name):
         self.id = name
 
     @property
     def password_file(self):
         return Path(env("SHARED"), f"password-{self.id}")
+
+    def check_password(self, password):
+        return self.password_file.read_text() == password
 
 
 class OddAccount(Account):
@@ -53,12 +62,56 @@ class OddAccount(Account):
 
 
 login_manager = LoginManager(app)
-login_manager.user_loader(Account)
+
+
+@login_manager.user_loader
+def load_account(name):
+    return None if env("SHARED") and Path(env("SHARED"), f"removed-{name}").exists() else Account(name)
 
 
 @login_manager.request_loader
 def load_from_token(request):
     return request.authorization and Account(request.authorization.token)
+
+
+def serve_outside(environ, start_response, dispatch=app.wsgi_app):
+    """Loads the user without dispatching the request, as Flask-SocketIO does."""
+    if environ["PATH_INFO"] != "/outside":
+        return dispatch(environ, start_response)
+    with app.request_context(environ):
+        return jsonify(user=current_user.get_id())(environ, start_response)
+
+
+app.wsgi_app = serve_outside
+
+
+def log_in_authenticated(name, remember=False):
+    if env("LOGINS_URL") and not env("PREVIOUS"):
+        names = {"logins": logins, "login_user": login_user, "user": Account(name), "remember": remember}
+        exec(Path("authenticated.py").read_text(), names)
+    else:
+        login_user(Account(name), remember=remember)
+
+
+def describe(device):
+    return {
+        "id": device.id,
+        "label": device.name,
+        "agent": device.agent,
+        "address": device.address,
+        "createdMs": round(device.created_at.timestamp() * 1000),
+        "lastUsedMs": round(device.last_used_at.timestamp() * 1000),
+        "isCurrent": device.is_current,
+        "isPending": getattr(device, "is_pending", False),
+        "isMachine": getattr(device, "is_machine", False),
+        "count": getattr(device, "count", 1),
+    }
+
+
+def stream():
+    yield "{"
+    time.sleep(0.2)
+    yield "}"
 
 
 @app.errorhandler(Exception)
@@ -85,7 +138,7 @@ def lock():
     return {}
 
 
-NEED_USER = {"again", "password", "impersonate", "return", "token", "list", "end", "others", "age", "confirm"}
+NEED_USER = {"again", "relogin", "password", "impersonate", "return", "token", "list", "end", "others", "age", "confirm"}
 
 
 @app.get("/")
@@ -106,9 +159,29 @@ def serve(action="", word=""):
             Account(word).password_file.write_text("secret")
             return {"id": word}
         case "login":
-            if env("SHARED") and Account(word).password_file.read_text() != request.args.get("password"):
+            if env("SHARED") and not Account(word).check_password(request.args.get("password")):
                 return {}, 401
-            login_user(Account(word), remember="remember" in request.args)
+            log_in_authenticated(word, remember="remember" in request.args)
+        case "sso":
+            log_in_authenticated(word)
+        case "machine":
+            logins.mark_as_machine()
+            login_user(Account(word))
+        case "streamed":
+            login_user(Account(word))
+            return stream()
+        case "anonymous":
+            login_user(AnonymousUserMixin(), force=True)
+        case "relogin":
+            name = current_user.id
+            logout_user()
+            login_user(Account(name))
+        case "reset":
+            Account(word).password_file.write_text("a new secret")
+            logins.end_all_devices(Account(word))
+        case "remove":
+            logins.end_all_devices(Account(word))
+            Path(env("SHARED"), f"removed-{word}").touch()
         case "logout":
             logout_user()
             if word:
@@ -132,6 +205,8 @@ def serve(action="", word=""):
             confirm_login()
             logins.end_other_devices()
         case "impersonate":
+            if "password" in request.args and not current_user.check_password(request.args["password"]):
+                return {}, 401
             session["administrator"] = current_user.id
             login_user(Account(word))
         case "return":
@@ -141,18 +216,9 @@ def serve(action="", word=""):
         case "odd-user":
             login_user(OddAccount("odd"))
         case "list":
-            return [
-                {
-                    "id": one.id,
-                    "label": one.name,
-                    "agent": one.agent,
-                    "address": one.address,
-                    "createdMs": round(one.created_at.timestamp() * 1000),
-                    "lastUsedMs": round(one.last_used_at.timestamp() * 1000),
-                    "isCurrent": one.is_current,
-                }
-                for one in logins.devices()
-            ]
+            return [describe(one) for one in logins.devices()]
+        case "list-of":
+            return [describe(one) for one in logins.devices_of(word)]
         case "end":
             logins.end_device(word)
         case "others" if env("LOGINS_URL"):
@@ -163,6 +229,8 @@ def serve(action="", word=""):
             logins.end_all_devices(word)
         case "age":
             session["_holdfast_login"] = [[*claim[:-1], claim[-1] - 660] for claim in session["_holdfast_login"]]
+        case "lag":
+            session["_holdfast_renewed"] -= 86_400
         case "confirm":
             confirm_login()
         case "count":

@@ -1,0 +1,58 @@
+/** The cases that concern Flask alone. Those of its add-ons are in the package's own tests. */
+import assert from 'node:assert/strict';
+import { PASSWORD } from '../app.ts';
+import { Browser } from '../browser.ts';
+import { DevicesPage } from '../devices-page.ts';
+import type { Site } from '../site.ts';
+
+/** Applications log guests in with `login_user()`, as for a dashboard that another site embeds. */
+export async function anonymousLogin(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const laptop = await first.addDevice(ann);
+  const copy = laptop.copy();
+  for (const browser of [new Browser(), laptop]) {
+    await second.call(browser, 'anonymous');
+    await site.assertOut(browser, 'an anonymous login has a user');
+  }
+  assert.deepEqual(await site.keys(ann), [], 'the login that an anonymous one replaced left its record');
+  await site.assertOut(copy, 'a login outlived its replacement');
+  await site.assertIn(await second.logIn(ann, {}, laptop), ann, 'a login after an anonymous one failed');
+}
+
+/** Ten minutes after the login, the manual's page asks for the password, and then does what the user chose. */
+export async function passwordForm(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const [laptop, phone] = [await first.addDevice(ann), await first.addDevice(ann)];
+  await first.call(laptop, 'age');
+  await using devices = await DevicesPage.open(second, laptop);
+  const { page } = devices;
+  const confirm = async (password: string): Promise<void> => {
+    await page.getByLabel('password').fill(password);
+    await Promise.all([page.waitForEvent('load'), page.getByLabel('password').press('Enter')]);
+  };
+  await Promise.all([page.waitForEvent('load'), devices.endOthers.click()]);
+  await confirm('a wrong one');
+  assert.match(await page.getByRole('alert').innerText(), /wrong/);
+  await site.assertIn(phone, ann, 'a wrong password ended a device');
+  await confirm(PASSWORD);
+  await site.assertOut(phone, 'the right password did not end the other device');
+  assert.equal(await devices.rows('this device').count(), 1, 'the page did not return to the list');
+}
+
+/** Flask renews a cookie that is not permanent only when the session changes. */
+export async function expiryFollowsCookie(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const ann = await first.register();
+  const laptop = await first.addDevice(ann);
+  const renewalsOf = async (route: string): Promise<number> => {
+    using watch = site.watch(ann);
+    await first.call(laptop, route);
+    assert.ok(watch.commands.length > 0, `/${route} checked nothing`);
+    return watch.commands.filter((words) => words.at(-1) !== 'KEEPTTL').length;
+  };
+  assert.equal(await renewalsOf(''), 0, 'a page that leaves the session alone renewed the record');
+  assert.equal(await renewalsOf('lag'), 1, 'a change of the session after a day did not renew the record');
+  assert.equal(await renewalsOf('keep/book'), 0, 'a second change renewed the record again at once');
+}

@@ -1,0 +1,51 @@
+"""Finds the application's login records, and the ID that a user has in them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from flask import current_app
+
+from .._errors import ConfigurationError, LoginsError
+from .._login import user_id
+from .._logins import Logins
+
+EXTENSION = "holdfast_logins"
+
+
+def get_logins() -> Logins:
+    if EXTENSION not in current_app.extensions:
+        raise ConfigurationError("Call HoldfastLogins.init_app(app) first.")
+    logins: Logins = current_app.extensions[EXTENSION]()
+    return logins
+
+
+def login_manager() -> Any:
+    if not hasattr(current_app, "login_manager"):
+        raise ConfigurationError("HoldfastLogins sees only Flask-Login's logins, but the app has no LoginManager.")
+    return current_app.login_manager
+
+
+def load_account(framework_id: object) -> Any:
+    """Calls the application's `user_loader`."""
+    loader = login_manager()._user_callback
+    return loader(user_id(framework_id)) if loader else None
+
+
+def find_user(framework_id: object) -> str | None:
+    """The ID in records, for a result of `get_id()`. It is None if HOLDFAST_USER needs an account that is gone."""
+    logins = get_logins()
+    if not logins.has_user_function:
+        return user_id(framework_id)
+    account = load_account(framework_id)
+    return None if account is None else logins.user_of(account, framework_id)
+
+
+def require_user(user: Any) -> str:
+    """The ID in records, for Flask-Login's user or the result of its `get_id()`."""
+    if hasattr(user, "get_id"):
+        return get_logins().user_of(user, user.get_id())
+    found = find_user(user)
+    if found is None:
+        raise LoginsError(f"HOLDFAST_USER needs the account with the ID {user!r}, but the user_loader finds none.")
+    return found
