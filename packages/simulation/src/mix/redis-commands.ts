@@ -112,11 +112,12 @@ const syntax: Readonly<Record<string, string>> = {
   expireat: 'k at [NX|XX|GT|LT]',
   pexpireat: 'k atms [NX|XX|GT|LT]',
   // These run only outside transactions and scripts.
+  // PENDING and MACHINE need the key of a login record: see `racing-logins.ts`.
   'session.create': 'k user v PX ms [LIFETIME ms] [LIMIT n PREFIX prefix] [DEVICE m|AGENT m]',
-  'session.check': 'k user [PX ms]',
+  'session.check': 'k user [PX ms|KEEPTTL]',
   'session.rename': 'k any user',
   'session.setuser': 'k (user|user|user|nobody) [LIMIT n|LIMIT n REJECT|LIMIT n PREFIX prefix]',
-  'session.list': 'user [PREFIX prefix] [WITHVALUES]',
+  'session.list': 'user [PREFIX prefix] [WITHVALUES] [WITHSTATE]',
   'session.deluser': 'user [PREFIX prefix] [EXCEPT k]',
   // These are atomic only in a transaction or script.
   keys: 'pattern',

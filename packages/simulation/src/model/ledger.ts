@@ -129,7 +129,7 @@ export function nameOfCommand(command: Command, scope?: Scope): string {
   const isWider = command.type === 'revoke-keys' && scope?.prefix.startsWith(command.prefix) === true;
   const named = command.type === 'txn' ? withoutEvictions(command) : command;
   const body = encodeCommandBody(isWider ? { ...command, prefix: scope.prefix } : named);
-  const isScoped = scope !== undefined && affectedUsers(command as never).length > 0;
+  const isScoped = scope !== undefined && affectedUsers(named as never).length > 0;
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
 }

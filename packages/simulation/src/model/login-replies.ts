@@ -39,6 +39,7 @@ export function checkLoginReply(
 
   // SESSION.CHECK replies 1 even if the outcome of its write is unknown.
   const hasSucceeded = reply === 1 || reply === 'OK';
-  account.end(hasSucceeded && (written !== undefined || write.type === 'touch'), () => show(reply));
+  const keepsTtl = commands[0]?.[3] === 'KEEPTTL';
+  account.end(hasSucceeded && (write.type === 'touch' ? !keepsTtl : written !== undefined), () => show(reply));
   return position;
 }

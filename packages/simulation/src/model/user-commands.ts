@@ -40,13 +40,12 @@ export function userWriteOf(unit: Unit): RequestOf<'set-user' | 'revoke-keys'> |
   return { type: 'revoke-keys', user: first, ...keysOf(unit), exceptId: kept === undefined ? null : idOfKey(kept) };
 }
 
-/** Reduces a transaction of SESSION.CREATE to what `userWriteOf` predicts: no evictions, no label, and a plain limit. */
+/** Reduces a transaction of SESSION.CREATE to the part that its arguments alone decide: no evictions, tags or limit. */
 export function withoutEvictions(command: RequestOf<'txn'>): RequestOf<'txn'> {
   const store = command.thenDo.at(-1);
   const isCreation = store?.type === 'store' && store.ifAbsent && store.user !== null;
   if (!isCreation || !command.thenDo.slice(0, -1).every(({ type }) => type === 'delete')) return command;
-  const userLimit = store.userLimit && ({ ...store.userLimit, whenFull: 'drop-oldest' } as const);
-  return { ...command, thenDo: [{ ...store, tags: [], userLimit }] };
+  return { ...command, thenDo: [{ ...store, tags: [], userLimit: null }] };
 }
 
 /** The keys that SESSION.LIST or SESSION.DELUSER covers: those that have both its prefix and the token's. */

@@ -1,4 +1,5 @@
 /** Checks the replies to the commands that begin with SESSION. */
+import { loginStateOf } from '@holdfast/protocol';
 import { idOf } from '@holdfast/redis/values';
 import { Violation } from '../invariants/violation.ts';
 import type { Resp } from '../redis/resp-client.ts';
@@ -53,16 +54,22 @@ export function checkUserReply(
 /** Like any listing, SESSION.LIST may see each session at a different moment. */
 function checkList(model: Model, unit: Unit, reply: Resp, window: Window): void {
   const rows = (Array.isArray(reply) ? reply : []) as readonly (readonly [key: string, createdAt: number])[];
-  const listed = new Map(rows.map(([key, createdAt]) => [idOf(unit.database, Buffer.from(key, 'latin1')), createdAt]));
+  const hasState = unit.commands[0]?.at(-1) === 'WITHSTATE';
+  const describe = (createdAt: number, state: unknown): string => `${createdAt} ${(hasState && state) || ''}`;
+  const listed = new Map(
+    rows.map((row) => [idOf(unit.database, Buffer.from(row[0], 'latin1')), describe(row[1], row.at(-1))]),
+  );
   const isSorted = rows.every(([, createdAt], at) => createdAt >= (rows[at - 1]?.[1] ?? 0));
   if (!Array.isArray(reply) || listed.size < rows.length || !isSorted)
     throw unexplained(unit.commands, reply, 'each key once, the oldest first', window);
   const [user, keys] = [unit.commands[0]?.[1], keysOf(unit)];
   for (const id of new Set([...model.history.at().ids(), ...listed.keys()])) {
     const isCovered = isWithin(keys, id) && isWithin(unit.principal.scope, id);
-    const createdAt = (state: State): number | undefined =>
-      isCovered && state.get(id)?.user === user ? state.get(id)?.createdAt : undefined;
-    if (firstFit(model, window, (state) => createdAt(state) === listed.get(id)) === undefined)
-      throw unexplained(unit.commands, reply, { id, createdAt: createdAt(model.history.at()) }, window);
+    const rowIn = (state: State): string | undefined => {
+      const session = isCovered ? state.get(id) : undefined;
+      return session?.user === (user ?? '') ? describe(session.createdAt, loginStateOf(id, session.tags)) : undefined;
+    };
+    if (firstFit(model, window, (state) => rowIn(state) === listed.get(id)) === undefined)
+      throw unexplained(unit.commands, reply, { id, row: rowIn(model.history.at()) }, window);
   }
 }

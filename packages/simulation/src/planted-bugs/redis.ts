@@ -148,4 +148,18 @@ export const redisBugs: readonly PlantedBug[] = [
     patches: [{ file: 'packages/redis/src/proxies/message-stream.ts', find: ' || atMs < subscribedAtMs', replace: '' }],
     foundBy: ['no message from before a subscription'],
   },
+  {
+    name: 'a login that comes back overlooks a renamed device',
+    source: 'a record can get a new key between the list and the eviction',
+    breaks: 'the user keeps more devices than the limit allows',
+    patches: [
+      {
+        file: 'packages/redis/src/commands/sessions/login-limits.ts',
+        find: 'asDevice(own), ids, guards)',
+        replace: 'asDevice(own), ids)',
+      },
+    ],
+    options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
+    foundBy: ['logins keep their limits'],
+  },
 ];

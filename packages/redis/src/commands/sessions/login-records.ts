@@ -17,6 +17,7 @@ import {
   storeCommand,
   type UserLimit,
 } from '@holdfast/protocol';
+import { PartlyDone } from '../../execution/problems.ts';
 import { ok, type Reply, ReplyError } from '../../protocol/reply.ts';
 import { prefixOf } from '../../values/ids.ts';
 import { encodeText } from '../../values/text-value.ts';
@@ -148,7 +149,7 @@ async function idsToEvict(requester: Requester, { id, user }: Store, limit: User
 
 function failAfterCreation(error: unknown): never {
   if (!isRequestError(error)) throw error;
-  throw new ReplyError(`ERR the record was created, but its LIMIT may not hold until the next login: ${error.message}`);
+  throw new PartlyDone(`ERR only the record's creation is certain (${error.code}): the next login applies the LIMIT`);
 }
 
 function ignoreFailure(error: unknown): void {
