@@ -14,6 +14,7 @@ export async function buildPage() {
     outdir: join(http, 'dist'),
     write: false,
     bundle: true,
+    conditions: ['@holdfast/source'],
     minify: true,
     format: 'iife',
     // Browsers of the last two years.

@@ -188,6 +188,39 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await see('If an application without a login package');
   });
 
+  it('fold pending and machine logins by agent and address, and end all that a row stands for', async () => {
+    const logIn = async (agent: string, address: string, ...options: string[]): Promise<string> => {
+      const [key, value] = [`shop:login:d${secret()}`, JSON.stringify({ agent, address })];
+      await connections[5].call('SESSION.CREATE', key, '9', value, 'PX', 600_000, 'AGENT', agent, ...options);
+      return key;
+    };
+    const script = () => logIn('curl/8.5.0', '192.0.2.7', 'PENDING');
+    const spared = [
+      await logIn(firefox, '192.0.2.7'),
+      await logIn(firefox, '192.0.2.7'),
+      await logIn(firefox, '192.0.2.7', 'PENDING'),
+      await logIn('curl/8.5.0', '192.0.2.8', 'PENDING'),
+      await logIn('curl/8.5.0', '192.0.2.7', 'MACHINE'),
+      await logIn('curl/8.5.0', '192.0.2.7', 'MACHINE'),
+    ];
+    const returning = await script();
+    for (let count = 1; count < 60; count += 1) await script();
+
+    await search({ User: '9' });
+    await see(/^66 sessions/);
+    const badges = await devices().locator('.badge:not(.quiet)').allInnerTexts();
+    assert.deepEqual(badges.sort(), ['2 machine logins', '60 pending logins', 'Pending login', 'Pending login']);
+    assert.equal(await devices().count(), 6);
+    await fitsPhone();
+    // After the page was read, one of the row's logins becomes a device, and another joins the row.
+    await connections[5].call('SESSION.CHECK', returning, '9');
+    await script();
+    await click('Log out curl/8.5.0 (60 pending logins)');
+    await confirm('Log out');
+    await page.getByText('61 logins ended.').waitFor();
+    assert.deepEqual((await connections[5].keys('*')).sort(), spared.sort());
+  });
+
   it('end one session, and not another whose ID begins alike', async () => {
     for (const id of ['s1', 's10']) await client.store(id, 1, { user: 'bob', tags: [`device:${id} device`] });
     await search({ User: 'bob' });

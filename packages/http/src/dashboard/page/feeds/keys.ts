@@ -1,12 +1,11 @@
 /** What a session's ID and tags tell about it. */
+import { DEVICE_TAG, type LoginKey, loginKeyOf } from '@holdfast/protocol/login-records';
 
 /** The ID of a key outside Redis database 0 begins with this character, the database's number and a colon. */
 const DATABASE_SIGN = '\u0010';
-const DEVICE_TAG = 'device:';
-const recordKinds = { d: 'device', i: 'impersonation', t: 'transition' } as const;
 
 interface LoginRecord {
-  readonly kind: (typeof recordKinds)[keyof typeof recordKinds];
+  readonly kind: LoginKey['kind'];
   /** The application's key prefix. */
   readonly application: string;
   /** The start of the IDs of all its login records. */
@@ -29,17 +28,11 @@ export function isInternal(id: string): boolean {
 }
 
 export function loginRecordOf(id: string): LoginRecord | undefined {
-  const [, start, letter] = /^(.*)login:([dit])[0-9a-f]{31}$/s.exec(id) ?? [];
-  if (start === undefined) return undefined;
-  const kind = recordKinds[letter as keyof typeof recordKinds];
-  return { kind, application: locate(start).key, idPrefix: `${start}login:` };
-}
-
-export function deviceIn(tags: readonly string[]): string | undefined {
-  return tags.find((tag) => tag.startsWith(DEVICE_TAG))?.slice(DEVICE_TAG.length);
+  const key = loginKeyOf(id);
+  return key && { kind: key.kind, application: locate(key.applicationPrefix).key, idPrefix: key.recordsPrefix };
 }
 
 /** Omits the device, and the tags with which an import tracks its keys. */
 export function ownTags(tags: readonly string[]): readonly string[] {
-  return tags.filter((tag) => !/^(device|redis-import|loaded):/.test(tag));
+  return tags.filter((tag) => !tag.startsWith(DEVICE_TAG) && !/^(redis-import|loaded):/.test(tag));
 }

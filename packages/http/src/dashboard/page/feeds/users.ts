@@ -55,6 +55,13 @@ export async function endSession({ id, metadata: { user } }: SessionItem): Promi
   return hasLonger ? deleteSession(id) : (await deleteAtPrefix(user, id)) > 0;
 }
 
+/** Resolves to the number of sessions that still existed. */
+export async function endSessions(items: readonly SessionItem[]): Promise<number> {
+  let ended = 0;
+  for (const item of new Map(items.map((each) => [each.id, each])).values()) ended += Number(await endSession(item));
+  return ended;
+}
+
 /** The reasons why a search for a user may miss logins. */
 export interface Doubts {
   /**

@@ -1,5 +1,6 @@
+import { deviceIn } from '@holdfast/protocol/login-records';
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
-import { deviceIn, idIn, ownTags } from '../feeds/keys.ts';
+import { idIn, ownTags } from '../feeds/keys.ts';
 import { findSessions, type SessionItem, type SessionPage } from '../feeds/sessions.ts';
 import { bytes, count, exactTime, relative } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';

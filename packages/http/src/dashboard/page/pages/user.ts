@@ -1,4 +1,5 @@
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
+import { foldDevices } from '../feeds/device-rows.ts';
 import { locate, loginRecordOf } from '../feeds/keys.ts';
 import {
   type Devices,
@@ -83,16 +84,18 @@ export function userPage(search: UserSearch): Page {
           },
         ),
     );
-  const devicesPanel = ({ items }: Devices, nowMs: number): Child =>
-    panel(
+  const devicesPanel = ({ items }: Devices, nowMs: number): Child => {
+    const rows = foldDevices(items);
+    return panel(
       'Devices',
       applications(search, items),
       items.length === 0
         ? vnode('p', {}, 'No session has this user. The name must match exactly, and is usually the account’s ID.')
-        : deviceList(items.slice(0, shown), nowMs, (device, name) => reloadIf(askToEndDevice(device, name))),
-      items.length > shown && button('Show more', showMore),
+        : deviceList(rows.slice(0, shown), nowMs, (row, name) => reloadIf(askToEndDevice(row, name))),
+      rows.length > shown && button('Show more', showMore),
       doubts !== undefined && notes(search, doubts),
     );
+  };
 
   return {
     title: 'User',

@@ -1,5 +1,7 @@
-import { deviceIn, locate, loginRecordOf } from '../feeds/keys.ts';
-import type { Device } from '../feeds/users.ts';
+import { deviceIn } from '@holdfast/protocol/login-records';
+import type { DeviceRow } from '../feeds/device-rows.ts';
+import { locate, loginRecordOf } from '../feeds/keys.ts';
+import { count } from '../markup/format.ts';
 import { visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
 import { relativeMoment } from './exact.ts';
@@ -12,20 +14,32 @@ const outlines = {
   unknown: 'M7.5 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8zM11.5 12H21v3M17.5 12v2.5',
 } as const;
 
+const states = {
+  pending: {
+    one: 'Pending login',
+    many: 'pending logins',
+    hint: 'A login is pending until it makes another request. Until then, it evicts no device.',
+  },
+  machine: {
+    one: 'Machine login',
+    many: 'machine logins',
+    hint: 'The application has marked this as a program’s login, outside the limit of devices.',
+  },
+} as const;
+
+type End = (row: DeviceRow, name: string) => unknown;
+
 /** A list of a user's sessions, each with a button that ends it. */
-export function deviceList(
-  all: readonly Device[],
-  nowMs: number,
-  end: (device: Device, name: string) => unknown,
-): Child {
-  const rows = all.map((device) => rowOf(device, nowMs, end));
+export function deviceList(all: readonly DeviceRow[], nowMs: number, end: End): Child {
+  const rows = all.map((row) => rowOf(row, nowMs, end));
   return vnode('ul', { class: 'devices', 'aria-label': 'Devices' }, ...rows);
 }
 
-function rowOf(device: Device, nowMs: number, end: (device: Device, name: string) => unknown): Child {
-  const { id, metadata, agent, address } = device;
+function rowOf(row: DeviceRow, nowMs: number, end: End): Child {
+  const { id, metadata, agent, address } = row.device;
   const [record, label] = [loginRecordOf(id), deviceIn(metadata.tags)];
   const name = record?.kind === 'transition' ? 'Logins from before the package' : (label ?? 'Unnamed device');
+  const state = describeState(row);
   const { db } = locate(id);
   const fact = (title: string, value: Child): Child => vnode('div', {}, vnode('dt', {}, title), vnode('dd', {}, value));
   const when = (time: string, isFirst = false): Child => relativeMoment(Date.parse(time), nowMs, isFirst);
@@ -41,6 +55,8 @@ function rowOf(device: Device, nowMs: number, end: (device: Device, name: string
         {},
         vnode('b', { 'data-hint': agent && visible(agent), tabindex: agent !== undefined && 0 }, visible(name)),
         record?.kind === 'impersonation' && vnode('span', { class: 'badge caution' }, 'Impersonation'),
+        row.state !== undefined &&
+          vnode('span', { class: 'badge', 'data-hint': states[row.state].hint, tabindex: 0 }, state),
         db !== 0 && vnode('span', { class: 'badge quiet' }, `Database ${db}`),
       ),
       vnode(
@@ -57,8 +73,14 @@ function rowOf(device: Device, nowMs: number, end: (device: Device, name: string
       fact('Started', when(metadata.createdAt)),
       fact('Expires', metadata.expiresAt === null ? 'never' : when(metadata.expiresAt)),
     ),
-    button('Log out', () => end(device, name), { 'aria-label': `Log out ${visible(name)}` }),
+    button('Log out', () => end(row, name), { 'aria-label': `Log out ${visible(name)}${state && ` (${state})`}` }),
   );
+}
+
+/** Such as `12 pending logins`. Empty for a device. */
+function describeState({ state, records: { length } }: DeviceRow): string {
+  if (state === undefined) return '';
+  return length === 1 ? states[state].one : `${count(length)} ${states[state].many}`;
 }
 
 function icon(label = ''): Child {

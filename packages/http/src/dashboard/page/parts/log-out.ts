@@ -1,8 +1,9 @@
 /** The actions that end sessions. Each asks first, and resolves to whether the page should be loaded again. */
 import { apiErrorOf, notDone } from '../feeds/call-api.ts';
+import { type DeviceRow, endRow } from '../feeds/device-rows.ts';
 import { loginRecordOf } from '../feeds/keys.ts';
 import { countSessions, deleteSessions, type SessionItem } from '../feeds/sessions.ts';
-import { type Doubts, endSession, findDoubts, type UserSearch } from '../feeds/users.ts';
+import { type Doubts, findDoubts, type UserSearch } from '../feeds/users.ts';
 import { many } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
 import { quoted, visible } from '../markup/text.ts';
@@ -47,14 +48,16 @@ export async function askToLogOut(search: UserSearch, found: readonly SessionIte
   }
 }
 
-export async function askToEndDevice(item: SessionItem, name: string): Promise<boolean> {
-  const isRecord = loginRecordOf(item.id) !== undefined;
+export async function askToEndDevice(row: DeviceRow, name: string): Promise<boolean> {
+  const isRecord = loginRecordOf(row.device.id) !== undefined;
   const effect = isRecord ? 'It will be logged out at its next request.' : 'Its session and data will be deleted.';
-  const text = `${effect} ${CANNOT_BE_UNDONE}`;
+  const others = row.state && `All ${row.state} logins with this agent and address will end.`;
+  const text = `${others ?? effect} ${CANNOT_BE_UNDONE}`;
   if (!(await confirmDialog({ title: `Log out ${visible(name)}?`, text, yes: 'Log out' }))) return false;
   try {
-    const existed = await endSession(item);
-    notice(existed ? 'The device is logged out.' : 'This session had already ended, or has a new ID. Check the list.');
+    const ended = await endRow(row);
+    const result = row.state ? `${many(ended, 'login')} ended.` : 'The device is logged out.';
+    notice(ended > 0 ? result : 'This session had already ended, or has a new ID. Check the list.');
     return true;
   } catch (error) {
     notice(notDone('The device', 'logged out', error));
