@@ -32,6 +32,18 @@ describe('session commands in Redis databases', () => {
 
   beforeEach(() => connections[0].flushall());
 
+  it('name pending and machine logins in a list', async () => {
+    const create = (digit: string, ...options: string[]) =>
+      connections[5].call('SESSION.CREATE', `login:d${digit.repeat(31)}`, 'ann', '{}', 'PX', 60_000, ...options);
+    await create('0');
+    await client.store('native', {}, { user: 'ann', tags: ['machine'] });
+    await Promise.all([create('1', 'PENDING'), create('2', 'MACHINE')]);
+    const table = await out('list --user ann');
+    for (const line of [/d1{31}\s.*\spending:\s/, /d2{31}\s.*\smachine\s/]) assert.match(table, line);
+    const items: { loginState?: string }[] = (await json('list --user ann')).items;
+    assert.deepEqual(items.map(({ loginState }) => loginState).sort(), ['machine', 'pending', undefined, undefined]);
+  });
+
   for (const [db, other] of [
     [0, 5],
     [5, 0],

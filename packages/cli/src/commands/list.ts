@@ -1,7 +1,7 @@
 /** The commands `list` and `count`. */
 
 import { itemDocument, locate, Selection, toJson } from '@holdfast/api-json';
-import { checkQuery, decodeStored, type ListItem, limits } from '@holdfast/protocol';
+import { checkQuery, decodeStored, type ListItem, limits, loginStateOf } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
 import {
@@ -48,7 +48,14 @@ export function listCommand(io: Io): Command {
 
 function documentOf(item: ListItem, { wallOffsetMs }: Output): object {
   const data = item.data === null ? {} : { data: toJson(decodeStored(item.data)) };
-  return { id: item.id, ...locate(item.id), ...itemDocument(item, wallOffsetMs), ...data };
+  const loginState = loginStateOf(item.id, item.metadata.tags);
+  return {
+    id: item.id,
+    ...locate(item.id),
+    ...itemDocument(item, wallOffsetMs),
+    ...(loginState && { loginState }),
+    ...data,
+  };
 }
 
 function printTable(output: Output, items: readonly ListItem[], options: ListOptions): void {
