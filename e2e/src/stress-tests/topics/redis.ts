@@ -2,6 +2,14 @@
 import type { StressTests } from '../stress-test.ts';
 
 export const redisTests: StressTests = {
+  'login-races': {
+    does: 'Races six pending logins of one user for a limit of one to three devices, SIZE times, through three proxies. Kills the leader during every third group of ten races.',
+    passesIf: 'the limit holds once each login has come back, somebody stays logged in, and no ended login returns',
+    minutes: 2,
+    size: 300,
+    smoke: '30',
+    load: async () => (await import('../../login-records/races.ts')).proveLoginRaces,
+  },
   differential: {
     does: 'Sends boundary inputs over all protocols, with kills, a join, backup and restore. Options: --minutes, --seed, --kills.',
     passesIf: 'every reply and all final keys equal those of redis-server, and shared counters are exact',
