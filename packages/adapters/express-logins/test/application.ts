@@ -52,7 +52,7 @@ const routes: Record<string, (req: Request, word: string, res: Response) => unkn
   },
 };
 
-export const sessions = (store = new session.MemoryStore(), options: Partial<SessionOptions> = {}) =>
+export const sessions = (store = new session.MemoryStore(), options: Partial<SessionOptions> = {}): RequestHandler =>
   session({ store, secret: 'test', resave: false, saveUninitialized: false, ...options });
 
 export function useApplications() {
