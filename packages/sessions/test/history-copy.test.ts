@@ -1,7 +1,7 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { decodeArray, encodeArray, sinceVersion } from '@holdfast/protocol';
+import { decodeArray, encodeArray, type Packed, sinceVersion } from '@holdfast/protocol';
 import { historyHeadKey } from '../src/engine/keys.ts';
 import { type HistoryLimits, SessionMachine } from '../src/index.ts';
 import { type Driven, each, openAtVersion, openMachine, options, store, takeSnapshot } from './harness.ts';
@@ -172,7 +172,7 @@ describe('the history of a node that installs snapshots', () => {
     const machine = await withGap();
     const writes = machine.history.beginWrite().map((write) => {
       if (write.type !== 'put' || Buffer.compare(write.key, historyHeadKey()) !== 0) return write;
-      return { ...write, value: encodeArray(decodeArray(write.value, 'the head').slice(0, 6)) };
+      return { ...write, value: encodeArray(decodeArray(write.value, 'the head').slice(0, 6) as Packed[]) };
     });
     machine.history.beginWrite = () => writes;
     const upgraded = await restart(machine);
