@@ -59,15 +59,8 @@ export type CaseName =
   | 'lost-quorum'
   | 'proxy-restart';
 
-/** The cases of rules 12 to 17, and of the lists and pages that go with them. */
-export const casesOfLaterRules: readonly CaseName[] = [
-  ...rules.slice(11),
-  'page-details',
-  'list-of-user',
-  'machine',
-  'script',
-  'previous-release',
-];
+/** The rules that the packages for PHP, Ruby and Java do not follow yet. */
+export const casesOfLaterRules: readonly CaseName[] = ['rule-12', 'rule-14', 'rule-15', 'rule-16', 'rule-17'];
 
 /** Where the application gets the package: from a folder, from a file built from that folder, or from a git URL. */
 export type Origin = 'path' | 'file' | 'git';

@@ -99,6 +99,22 @@ class LoginsTest < ActionDispatch::IntegrationTest
     assert_equal 0, Holdfast::Logins.end_all_devices(User.first)
   end
 
+  test 'only browsers that come back are devices' do
+    Holdfast::Logins.stub(:settings, Holdfast::Logins::Settings.new(Shop.config.holdfast_logins.merge(limit: 1))) do
+      log_in :user
+      users
+      call = ->(agent, **params) { another_browser.tap { _1.post '/token', params:, headers: { 'User-Agent': agent } } }
+      phone = call['Phone']
+      renderer = call['Renderer', machine: 1].tap { |browser| users(browser) }
+      scripts = Array.new(101) { call['Script'] }
+      rows = Holdfast::Logins.devices_of(User.first)
+      assert_equal([[false, false, 1], [true, false, 1], [false, true, 1], [true, false, 98]],
+                   rows.map { |one| [one.pending?, one.machine?, one.count] })
+      post '/end_device', params: { id: rows.last.id }
+      assert_equal([nil, 1, nil, 1], [scripts[50], phone, self, renderer].map { |browser| users(browser).first })
+    end
+  end
+
   test 'a request that uses no session gets no cookie' do
     log_in :user
     post '/plain'

@@ -38,6 +38,14 @@ class PagesController < ApplicationController
     sign_in(user)
   end
 
+  def token
+    holdfast_logins(:user).mark_as_machine if params[:machine]
+    sign_in(User.first)
+    holdfast_logins(:user).end_device("d#{'0' * 31}")
+  end
+
+  def end_device = holdfast_logins(:user).end_device(params[:id])
+
   def clerk
     session[:clerk_id] = 1
     holdfast_logins(:clerk).start

@@ -4,7 +4,7 @@ Shop.routes.draw do
   devise_for :users
   devise_for :admins
   root 'pages#show'
-  %w[plain devices reset forget remember_first again clerk employee].each do |name|
+  %w[plain devices reset forget remember_first again clerk employee token end_device].each do |name|
     post "/#{name}" => "pages##{name}"
   end
 end

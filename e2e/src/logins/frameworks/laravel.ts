@@ -6,9 +6,10 @@ import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackag
 
 /** @param isCluster the package then has no URL, and shares the connection of the sessions, as in the manual */
 function variant(suite: PhpSuite, isCluster = false): Framework {
-  const variables = ({ LOGINS_URL, LIMIT, MAX_AGE_S, PRODUCTION }: Settings): string[] => [
+  const variables = ({ LOGINS_URL, LIMIT, MAX_AGE_S, PRODUCTION, SHARED }: Settings): string[] => [
     ...['env', `HOLDFAST_LIMIT=${LIMIT}`, `HOLDFAST_LIFETIME=${MAX_AGE_S}`],
     `HOLDFAST_URL=${isCluster && LOGINS_URL !== 'memory://' ? '' : LOGINS_URL}`,
+    `DB_DATABASE=${SHARED}/laravel.sqlite`,
     `APP_ENV=${PRODUCTION ? 'production' : 'local'}`,
   ];
   const OWN_CLIENT = "the application's own connection fails, and reports why";

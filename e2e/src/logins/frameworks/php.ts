@@ -118,9 +118,10 @@ export const sharedRemovals: readonly Removal[] = [
   removal('rule-7', "the administrator's record", [logins, '($chain as $login)', '([end($chain)] as $login)']),
   removal('rule-7', 'a record outside the limit', [logins, 'isImpersonation: $kept !== []', 'isImpersonation: false']),
   removal('rule-10', 'cleaning headers', [records, 'self::cleaned($agent)', '(string) $agent']),
+  removal('rule-13', 'pending records', [records, "'MACHINE' : 'PENDING'", "'MACHINE' : null"]),
   removal('rule-11', 'refusing old logins', [
     logins,
-    'fn () => $this->records->check($login)',
-    'fn () => $login->secret === null || $this->records->check($login)',
+    'fn () => $this->exists($login)',
+    'fn () => $login->secret === null || $this->exists($login)',
   ]),
 ];

@@ -129,6 +129,7 @@ const removals: readonly Removal[] = [
   ),
   removal('relogin', 'the ended login', 'guard', 'start(@login || @ended,', 'start(@login,'),
   removal('ended-request', 'a second check', 'guard', 'refuse_running unless @records.check(login)', ''),
+  removal('rule-13', 'pending records', 'records', "'machine' : 'pending'", "'machine' : nil"),
   removal('odd-user', 'the type of an ID', 'login', 'if id.is_a?(Integer) ||', 'if id ||'),
 ];
 

@@ -11,11 +11,13 @@ use Illuminate\Support\Facades\Facade;
  *
  * @method static GuardLogins guard(?string $name = null)
  * @method static list<\Holdfast\Logins\Device> devices()
+ * @method static list<\Holdfast\Logins\Device> devicesOf(mixed $user)
  * @method static bool end(string|\Stringable $id)
  * @method static int endOthers()
  * @method static int endAll(mixed $user)
  * @method static bool isConfirmed()
  * @method static void confirm()
+ * @method static void markAsMachine()
  * @method static void start()
  */
 final class Logins extends Facade

@@ -14,6 +14,9 @@ final class Device
      * @param 'device'|'impersonation'|'transition' $kind `transition` stands for all logins from before the package
      * @param string $label such as `Firefox on Windows`
      * @param string $agent the `User-Agent` header of the login
+     * @param bool $isPending the client has made no request since its login, as is usual for a script
+     * @param bool $isMachine the application has marked the login as a machine's, so the limit does not count it
+     * @param int $count the number of pending logins, or of machines, with this agent and address
      */
     public function __construct(
         public readonly string $id,
@@ -24,6 +27,9 @@ final class Device
         public readonly DateTimeImmutable $createdAt,
         public readonly DateTimeImmutable $lastUsedAt,
         public readonly bool $isCurrent,
+        public readonly bool $isPending = false,
+        public readonly bool $isMachine = false,
+        public readonly int $count = 1,
     ) {
     }
 }

@@ -4,8 +4,6 @@ declare(strict_types=1);
 
 namespace Holdfast\Logins;
 
-use DateTimeImmutable;
-
 /** The keys and commands of Holdfast's specification of login records. All durations are in seconds. */
 final class Records
 {
@@ -35,7 +33,7 @@ final class Records
     }
 
     /** Returns the login with its new secret. */
-    public function create(Login $login, int $ttl, ?string $agent, ?string $address): Login
+    public function create(Login $login, int $ttl, ?string $agent, ?string $address, bool $isMachine = false): Login
     {
         $login = $login->withNewSecret();
         $details = ['agent' => self::cleaned($agent), 'address' => self::cleaned($address)];
@@ -43,15 +41,16 @@ final class Records
         if ($this->lifetime !== null) {
             array_push($words, 'LIFETIME', $this->lifetime * 1000);
         }
-        if ($this->limit !== null && !$login->isImpersonation) {
+        if ($this->limit !== null && !$login->isImpersonation && !$isMachine) {
             array_push($words, 'LIMIT', $this->limit, 'PREFIX', "{$this->keys}d");
         }
-        $this->send('SESSION.CREATE', ...$words, ...['AGENT', $details['agent']]);
+        $state = $login->isImpersonation ? null : ($isMachine ? 'MACHINE' : 'PENDING');
+        $this->sendWithOption(['SESSION.CREATE', ...$words, 'AGENT', $details['agent']], $state);
 
         return $login;
     }
 
-    /** @param ?int $ttl replaces the record's TTL */
+    /** @param ?int $ttl replaces the record's TTL. Without it, the check makes a pending login a device. */
     public function check(Login $login, ?int $ttl = null): bool
     {
         $growth = $ttl === null ? [] : ['PX', $ttl * self::TTL_FACTOR];
@@ -68,29 +67,13 @@ final class Records
         return $reply === 0 ? null : $renewed;
     }
 
-    /** @return list<Device> */
-    public function list(Login $login): array
+    /**
+     * @param Login|string $of the request's login, or any user
+     * @return list<Device>
+     */
+    public function list(Login|string $of): array
     {
-        $time = fn (int $ms) => (new DateTimeImmutable())->setTimestamp(intdiv($ms, 1000));
-        $devices = [];
-        foreach ($this->send('SESSION.LIST', $login->user, 'PREFIX', $this->keys, 'WITHVALUES') as $row) {
-            [$key, $created, $used, $value, $label] = $row;
-            $id = substr($key, strlen($this->keys));
-            $details = json_decode((string) $value, true);
-            $text = fn (string $name) => is_string($details[$name] ?? null) ? $details[$name] : '';
-            $devices[] = new Device(
-                $id,
-                ['t' => 'transition', 'i' => 'impersonation'][substr($id, 0, 1)] ?? 'device',
-                (string) $label,
-                $text('agent'),
-                $text('address'),
-                $time($created),
-                $time($used),
-                $id === $login->id(),
-            );
-        }
-
-        return $devices;
+        return ($of instanceof Login ? $this->listOf($of->user, $of) : $this->listOf($of, null))->devices();
     }
 
     /** Returns false if somebody else had already ended the login. */
@@ -102,17 +85,21 @@ final class Records
         return $login->secret === null ? $existed : $this->send('DEL', $this->key($login)) > 0;
     }
 
-    /** Returns whether the user had this device. */
-    public function endDevice(string $user, string $id): bool
+    /** Ends every record that the device stands for in the list, and returns whether the user had this device. */
+    public function endDevice(string $user, string $id, ?Login $current = null): bool
     {
         if (!preg_match('/^[dit][0-9a-f]{31}$/D', $id)) {
             return false;
         }
         $hadTransition = $this->endTransition($user);
+        if ($id === (new Login($user))->id()) {
+            return $hadTransition;
+        }
+        // A cluster client cannot delete keys of several slots with one command.
+        $ids = $this->listOf($user, $current)->idsWith($id);
+        $commands = array_map(fn (string $one) => ['DEL', $this->keys . $one], $ids);
 
-        return $id === (new Login($user))->id()
-            ? $hadTransition
-            : $this->send('SESSION.DELUSER', $user, 'PREFIX', $this->keys . $id) > 0;
+        return $ids !== [] && array_sum($this->connection->send(...$commands)) > 0;
     }
 
     public function endAll(string $user, ?Login $except = null): int
@@ -153,6 +140,13 @@ final class Records
         return $count;
     }
 
+    private function listOf(string $user, ?Login $current): DeviceList
+    {
+        $rows = $this->sendWithOption(['SESSION.LIST', $user, 'PREFIX', $this->keys, 'WITHVALUES'], 'WITHSTATE');
+
+        return new DeviceList($rows, $this->keys, $current?->id());
+    }
+
     private function endTransition(string $user): bool
     {
         return $this->send('DEL', $this->key(new Login($user))) > 0;
@@ -167,6 +161,22 @@ final class Records
     {
         return $this->connection->send(array_map(strval(...), $words))[0]
             ?? throw new LoginsException("$words[0] got no reply. Check that the proxy is running.");
+    }
+
+    /**
+     * A proxy of 0.10.0 refuses the option, and has then done nothing, so this repeats the command without it.
+     *
+     * @param list<string|int> $words
+     */
+    private function sendWithOption(array $words, ?string $option): mixed
+    {
+        try {
+            return $this->send(...$words, ...(array) $option);
+        } catch (LoginsException $error) {
+            $isRefused = $option !== null && str_contains($error->getMessage(), 'ERR syntax error');
+
+            return $isRefused ? $this->send(...$words) : throw $error;
+        }
     }
 
     private static function cleaned(?string $header): string

@@ -22,6 +22,9 @@ abstract class SessionLogins
     private array $ended = [];
     /** @var array<string, bool> the replies of this request's checks */
     private array $checked = [];
+    /** The TTL of the device's record, if this request has created it. A check with a TTL leaves it pending. */
+    private ?int $createdFor = null;
+    private bool $isMachine = false;
 
     public function __construct(protected readonly Records $records, private readonly LoggerInterface $logger)
     {
@@ -37,6 +40,18 @@ abstract class SessionLogins
     public function devices(): array
     {
         return $this->records->list($this->current());
+    }
+
+    /** @return list<Device> any user's devices, as for an administrator's page. It needs no request. */
+    public function devicesOf(mixed $user): array
+    {
+        return $this->records->list(Login::userOf($user));
+    }
+
+    /** Call this before the login of a program that returns its cookies. The limit on devices does not count it. */
+    public function markAsMachine(): void
+    {
+        $this->isMachine = true;
     }
 
     /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
@@ -65,7 +80,7 @@ abstract class SessionLogins
         if (!$this->recheck($this->chain)) {
             throw new HttpException(401, 'This login has ended.');
         }
-        $hasEnded = $this->records->endDevice($login->user, $id);
+        $hasEnded = $this->records->endDevice($login->user, $id, $login);
         if ($id === $login->id()) {
             $this->forget();
         }
@@ -157,9 +172,11 @@ abstract class SessionLogins
                 $request = $this->request();
                 $login = new Login($user, isImpersonation: $kept !== []);
                 $agent = $request->headers->get('User-Agent');
-                $kept[] = $this->records->create($login, $ttl, $agent, $request->getClientIp());
+                $kept[] = $this->records->create($login, $ttl, $agent, $request->getClientIp(), $this->isMachine);
+                $this->createdFor = $login->isImpersonation ? $this->createdFor : $ttl;
             } elseif ($rememberedFor !== null && $kept[0]->secret !== null) {
                 $this->records->check($kept[0], $ttl);
+                $this->createdFor = $this->createdFor === null ? null : $ttl;
             }
         });
         if ($isAuthenticated || $chain === []) {
@@ -230,7 +247,7 @@ abstract class SessionLogins
     private function admit(array $chain, int $authenticatedAt): bool
     {
         foreach ($chain as $login) {
-            $check = fn () => $this->records->check($login);
+            $check = fn () => $this->exists($login);
             if (!($this->checked[$login->id() . $login->user] ??= $this->guarded($check))) {
                 $this->refuse($login);
 
@@ -250,7 +267,7 @@ abstract class SessionLogins
     private function recheck(array $logins): bool
     {
         foreach ($logins as $login) {
-            if (!$this->records->check($login)) {
+            if (!$this->exists($login)) {
                 $this->refuse($login);
 
                 return false;
@@ -258,6 +275,13 @@ abstract class SessionLogins
         }
 
         return true;
+    }
+
+    private function exists(Login $login): bool
+    {
+        $isDevice = $login->secret !== null && !$login->isImpersonation;
+
+        return $this->records->check($login, $isDevice ? $this->createdFor : null);
     }
 
     private function confirmed(): Login

@@ -4,6 +4,7 @@ declare(strict_types=1);
 
 namespace Holdfast\Logins;
 
+use Closure;
 use Psr\Log\LoggerInterface;
 
 /** Runs the commands of `Records` in this process. It admits every login that it has not ended itself. */
@@ -11,10 +12,14 @@ final class StandIn implements Connection
 {
     public const URL = 'memory://';
 
-    /** @var array<string, array{user: string, value: string, created: int, used: int, ends: float}> by last use */
+    /** A user's pending logins and machines together. */
+    private const NON_DEVICES_MAX = 100;
+
+    /** @var array<string, array<string, mixed>> what `record` returns, in the order of their last use */
     private array $records = [];
     /** @var array<string, true> */
     private array $ended = [];
+    private int $created = 0;
 
     /** @param ?LoggerInterface $logger gets a warning at each login. Tests pass none. */
     public function __construct(bool $isProduction, private readonly ?LoggerInterface $logger)
@@ -32,14 +37,16 @@ final class StandIn implements Connection
     private function run(string $command, string $first, string $second = '', string ...$rest): mixed
     {
         $this->end(...array_keys(array_filter($this->records, fn (array $record) => $record['ends'] <= self::now())));
+        // The options come in pairs, except for a last word such as PENDING.
         $options = array_column(array_chunk(array_slice($rest, 1), 2), 1, 0);
+        $state = count($rest) % 2 === 0 ? strtolower((string) end($rest)) : null;
 
         return match ($command) {
-            'SESSION.CREATE' => $this->create($first, $second, $rest[0], $options),
-            'SESSION.CHECK' => $this->check($first, $second),
+            'SESSION.CREATE' => $this->create($first, $second, $rest[0], $options, $state),
+            'SESSION.CHECK' => $this->check($first, $second, isReturn: $rest === []),
             'SESSION.RENAME' => $this->rename($first, $second, $rest[0]),
             'SESSION.LIST' => $this->rows($first, $rest[0]),
-            'SESSION.DELUSER' => $this->end(...array_diff($this->keys($first, $rest[0]), [$options['EXCEPT'] ?? ''])),
+            'SESSION.DELUSER' => $this->endUser($first, $rest[0], $options['EXCEPT'] ?? ''),
             'DEL' => $this->end($first),
             // The transition's marker, which the stand-in does not need.
             default => 0,
@@ -47,28 +54,56 @@ final class StandIn implements Connection
     }
 
     /** @param array<string, string> $options */
-    private function create(string $key, string $user, string $value, array $options): string
+    private function create(string $key, string $user, string $value, array $options, ?string $state): string
     {
         $this->logger?->warning('Holdfast: the URL is memory://, so this login is not protected.');
-        $this->records[$key] = self::record($user, $value, (float) ($options['LIFETIME'] ?? INF));
-        if (isset($options['LIMIT'])) {
-            $this->end(...array_slice($this->keys($user, $options['PREFIX']), 0, -(int) $options['LIMIT']));
+        if ($state !== null) {
+            $others = $this->matching($user, substr($key, 0, -31), fn (array $other) => $other['state'] !== null);
+            $isAlike = fn (array $other) => $other['options']['AGENT'] === $options['AGENT'];
+            $this->evict($others, self::NON_DEVICES_MAX - 1, $isAlike);
         }
+        $this->records[$key] = $this->record($user, $value, $options, $state);
 
         return 'OK';
     }
 
-    private function check(string $key, string $user): int
+    private function check(string $key, string $user, bool $isReturn = false): int
     {
-        $record = $this->records[$key] ?? self::record($user);
+        $record = $this->records[$key] ?? $this->record($user);
         $hasSecret = !preg_match('/login:t[0-9a-f]{31}$/', $key);
         if (($hasSecret && isset($this->ended[$key])) || $record['user'] !== $user) {
             return 0;
         }
         unset($this->records[$key]);
         $this->records[$key] = [...$record, 'used' => self::now()];
+        if ($isReturn && $record['state'] === 'pending') {
+            $this->promote($key);
+        }
 
         return 1;
+    }
+
+    /** Makes a pending login a device. Its limit counts the devices and the older pending logins. */
+    private function promote(string $key): void
+    {
+        ['user' => $user, 'number' => $number, 'options' => $options] = $this->records[$key];
+        if (isset($options['LIMIT'])) {
+            $counted = $this->matching($user, $options['PREFIX'], fn (array $other) =>
+                $other['state'] === null || ($other['state'] === 'pending' && $other['number'] < $number));
+            $this->evict($counted, $options['LIMIT'] - 1, fn (array $other) => $other['state'] === 'pending');
+        }
+        $this->records[$key]['state'] = null;
+    }
+
+    /**
+     * Among the records that go first, and among the others, the least recently used one is the first to go.
+     *
+     * @param array<string, array<string, mixed>> $records
+     */
+    private function evict(array $records, int $kept, Closure $goesFirst): void
+    {
+        $keys = array_keys(array_filter($records, $goesFirst) + $records);
+        $this->end(...array_slice($keys, 0, max(0, count($keys) - $kept)));
     }
 
     private function rename(string $key, string $newKey, string $user): int
@@ -84,22 +119,25 @@ final class StandIn implements Connection
     /** @return list<list<mixed>> oldest first */
     private function rows(string $user, string $prefix): array
     {
-        $rows = [];
-        foreach ($this->keys($user, $prefix) as $key) {
-            ['created' => $created, 'used' => $used, 'value' => $value] = $this->records[$key];
-            $rows[] = [$key, $created, $used, $value, null];
-        }
-        usort($rows, fn (array $left, array $right) => $left[1] <=> $right[1]);
+        $records = $this->matching($user, $prefix);
+        uasort($records, fn (array $left, array $right) => $left['number'] <=> $right['number']);
+        $row = fn (string $key, array $record) =>
+            [$key, $record['created'], $record['used'], $record['value'], null, $record['state']];
 
-        return $rows;
+        return array_map($row, array_keys($records), $records);
     }
 
-    /** @return list<string> */
-    private function keys(string $user, string $prefix): array
+    /** @return array<string, array<string, mixed>> */
+    private function matching(string $user, string $prefix, ?Closure $isWanted = null): array
     {
-        $matches = fn (string $key) => $this->records[$key]['user'] === $user && str_starts_with($key, $prefix);
+        $matches = fn (array $record, string $key) => $record['user'] === $user && str_starts_with($key, $prefix);
 
-        return array_values(array_filter(array_keys($this->records), $matches));
+        return array_filter(array_filter($this->records, $matches, ARRAY_FILTER_USE_BOTH), $isWanted);
+    }
+
+    private function endUser(string $user, string $prefix, string $except): int
+    {
+        return $this->end(...array_diff(array_keys($this->matching($user, $prefix)), [$except]));
     }
 
     private function end(string ...$keys): int
@@ -113,12 +151,17 @@ final class StandIn implements Connection
         return $before - count($this->records);
     }
 
-    /** @return array<string, mixed> */
-    private static function record(string $user, string $value = '{}', float $lifetime = INF): array
+    /**
+     * @param array<string, string> $options
+     * @param null|'pending'|'machine' $state
+     * @return array<string, mixed>
+     */
+    private function record(string $user, string $value = '{}', array $options = [], ?string $state = null): array
     {
-        $now = self::now();
+        $created = $used = self::now();
+        [$number, $ends] = [++$this->created, $created + ($options['LIFETIME'] ?? INF)];
 
-        return ['user' => $user, 'value' => $value, 'created' => $now, 'used' => $now, 'ends' => $now + $lifetime];
+        return compact('user', 'value', 'options', 'state', 'number', 'created', 'used', 'ends');
     }
 
     /** In milliseconds. */

@@ -16,11 +16,13 @@ use Symfony\Contracts\Service\ResetInterface;
  * The devices of the current firewall's user. `firewall()` selects another firewall.
  *
  * @method list<\Holdfast\Logins\Device> devices()
+ * @method list<\Holdfast\Logins\Device> devicesOf(string $user)
  * @method bool end(string|\Stringable $id)
  * @method int endOthers()
  * @method int endAll(string $user)
  * @method bool isConfirmed()
  * @method void confirm()
+ * @method void markAsMachine()
  * @method void start()
  */
 final class Logins implements ResetInterface

@@ -4,6 +4,7 @@ require 'digest'
 require 'json'
 require 'redis'
 require 'securerandom'
+require_relative 'logins/device_list'
 require_relative 'logins/errors'
 require_relative 'logins/guard'
 require_relative 'logins/login'
@@ -23,13 +24,20 @@ module Holdfast
   module Logins
     class << self
       # Logs a user out everywhere, and returns the number of records that it has ended. Takes the model or its ID.
-      def end_all_devices(user, scope: nil)
-        scope ||= ::Devise::Mapping.find_scope!(user) if user.respond_to?(:devise_modules)
-        settings.scope(scope).records.end_all(Login.user_id(user))
-      end
+      def end_all_devices(user, scope: nil) = scope_of(user, scope).records.end_all(Login.user_id(user))
+
+      # Lists any user's devices, as for an administrator's page. Takes the model or its ID.
+      def devices_of(user, scope: nil) = scope_of(user, scope).records.devices(Login.user_id(user))
 
       def settings
         @settings ||= Settings.new(Rails.application.config.holdfast_logins)
+      end
+
+      private
+
+      def scope_of(user, name)
+        name ||= ::Devise::Mapping.find_scope!(user) if user.respond_to?(:devise_modules)
+        settings.scope(name)
       end
     end
   end

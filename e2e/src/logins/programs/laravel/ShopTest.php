@@ -149,6 +149,24 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertSame([1, 0, ['first', 'second']], [$first, $brief, array_column($rows, 0)]);
     }
 
+    public function testOnlyBrowsersThatComeBackAreDevices(): void
+    {
+        config(['holdfast.limit' => 1]);
+        Route::get('/log/in/and/end', function () {
+            Auth::loginUsingId(1);
+            Logins::end('d' . str_repeat('0', 31));
+        })->middleware('web');
+        $rows = fn () => array_map(fn ($one) => [$one->isPending, $one->isMachine, $one->count], Logins::devicesOf(1));
+        foreach (['/login/ann?password=secret', '/'] as $path) $this->visit('laptop', $path);
+        $this->visit('phone', '/log/in/and/end', ['HTTP_USER_AGENT' => 'Phone'])->assertOk();
+        foreach (['/machine/ann', '/'] as $path) $this->visit('renderer', $path, ['HTTP_USER_AGENT' => 'Renderer']);
+        foreach (range(1, 101) as $number) $this->visit("script$number", '/login/ann?password=secret');
+        $this->assertSame([[false, false, 1], [true, false, 1], [false, true, 1], [true, false, 98]], $rows());
+        $this->visit('laptop', '/end/' . Logins::devicesOf(1)[3]->id)->assertOk();
+        $users = array_map(fn ($browser) => $this->visit($browser, '/')['user'], ['script50', 'phone', 'laptop', 'renderer']);
+        $this->assertSame([null, 'ann', null, 'ann'], $users);
+    }
+
     public function testWrongLimit(): void
     {
         config(['holdfast.limit' => 'two']);

@@ -68,11 +68,16 @@ Route::middleware('web')->group(function () {
             case 'odd-user':
                 Auth::login(new Illuminate\Auth\GenericUser(['id' => ['odd'], 'name' => 'odd']));
                 break;
+            case 'machine':
+                Logins::markAsMachine();
+                Auth::login(User::named($word));
+                break;
             case 'list':
+            case 'list-of':
                 return array_map(fn ($device) => (array) $device + [
                     'createdMs' => $device->createdAt->getTimestamp() * 1000,
                     'lastUsedMs' => $device->lastUsedAt->getTimestamp() * 1000,
-                ], Logins::devices());
+                ], $action === 'list' ? Logins::devices() : Logins::devicesOf($word));
             case 'end':
                 Logins::end($word);
                 break;

@@ -65,6 +65,11 @@ class PagesController
     render json: { id: user.id }
   end
 
+  def machine
+    holdfast_logins.mark_as_machine
+    sign_in(named(word))
+  end
+
   def relogin
     user = current_user
     sign_out

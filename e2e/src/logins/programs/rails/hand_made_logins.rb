@@ -55,6 +55,11 @@ class PagesController
     flash[:notice] = word if word
   end
 
+  def machine
+    holdfast_logins.mark_as_machine
+    log_in(User.new(word))
+  end
+
   def relogin
     user = User.new(user_name)
     holdfast_logins.log_out

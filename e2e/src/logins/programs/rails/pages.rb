@@ -33,14 +33,19 @@ class PagesController < ApplicationController
     request.session_options[:renew] = true
   end
 
-  def list
-    render json: holdfast_logins.devices.map { |device|
-      times = { createdMs: device.created_at.to_i * 1000, lastUsedMs: (device.last_used_at.to_r * 1000).to_i }
-      { **device.to_h.slice(:id, :agent, :address), **times, label: device.name, isCurrent: device.current? }
-    }
-  end
+  def list = render_devices(holdfast_logins.devices)
+  def list_of = render_devices(Holdfast::Logins.devices_of(word))
 
   private
+
+  def render_devices(devices)
+    render json: devices.map { |device|
+      times = { createdMs: device.created_at.to_i * 1000, lastUsedMs: (device.last_used_at.to_r * 1000).to_i }
+      # The previous release's gem lacks the last two.
+      states = { isCurrent: device.current?, isPending: device.try(:pending?), isMachine: device.try(:machine?) }
+      { **device.to_h.slice(:id, :agent, :address, :count), **times, **states, label: device.name }
+    }
+  end
 
   def word = params[:word]
   def default_render = head(:ok)

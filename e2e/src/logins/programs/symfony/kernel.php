@@ -129,11 +129,16 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 // The password is part of the signature of the "remember me" cookie.
                 if ($request->cookies->has('REMEMBERME')) $security->login($user, 'form_login', badges: [(new RememberMeBadge())->enable()]);
                 break;
+            case 'machine':
+                $logins->markAsMachine();
+                $security->login($accounts->loadUserByIdentifier($word), 'form_login');
+                break;
             case 'list':
+            case 'list-of':
                 $page = array_map(fn ($device) => (array) $device + [
                     'createdMs' => $device->createdAt->getTimestamp() * 1000,
                     'lastUsedMs' => $device->lastUsedAt->getTimestamp() * 1000,
-                ], $logins->devices());
+                ], $action === 'list' ? $logins->devices() : $logins->devicesOf($word));
                 break;
             case 'end':
                 $logins->end($word);

@@ -24,13 +24,13 @@ module Holdfast
       end
 
       # The user's devices, oldest first.
-      def devices = @records.devices(login)
+      def devices = @records.devices(login.user, login)
 
       # Returns false if the user has no such device.
       def end_device(id)
         require_recent
         refuse_running unless @records.check(login)
-        @records.end_device(login.user, id).tap { leave if id == @records.id_of(login) }
+        @records.end_device(login, id).tap { leave if id == @records.id_of(login) }
       end
 
       # Also ends all copies of this device's cookies. Returns the number of other devices.
@@ -42,6 +42,12 @@ module Holdfast
       # Allows ending devices for ten minutes. Call it after checking the user's password.
       def confirm = keep(login.confirmed)
 
+      # Call it before the login of a program that returns its cookies. The limit on devices does not count it.
+      def mark_as_machine
+        @is_machine = true
+        nil
+      end
+
       # Records a login, by default that of the user whom the application has just put into the session.
       def start(user = nil, remember_for: nil)
         raise failure if failed?
@@ -52,7 +58,7 @@ module Holdfast
 
           remember_for ||= @remembering&.[](id)
           idle = [session_idle, remember_for.to_i].max
-          keep(@records.start(@login || @ended, id, idle, agent: @request.user_agent, address:))
+          keep(@records.start(@login || @ended, id, idle, agent: @request.user_agent, address:, machine: @is_machine))
           write_cookie if remember_for
         end
       end

@@ -24,9 +24,13 @@ module Holdfast
         new(Array(stored).map { |fields| Claim.new(*fields) }).up_to(user) || new([Claim.new(user, nil, 0, 0)])
       end
 
-      def initialize(claims)
+      def initialize(claims, is_new: false)
         @claims = claims
+        @is_new = is_new
       end
+
+      # Whether the running request has created the device's record. That is not stored.
+      def new? = @is_new
 
       def dump = claims.map(&:to_a)
       def user = claims.last.user
@@ -36,7 +40,7 @@ module Holdfast
       # Drops the impersonations that followed this user's login. Returns nil if the user has no part in it.
       def up_to(user)
         index = claims.index { |claim| claim.user == user }
-        Login.new(claims[..index]) if index
+        Login.new(claims[..index], is_new: new?) if index
       end
 
       def with_secret(secret) = with_last(:secret, secret)
@@ -51,7 +55,7 @@ module Holdfast
       end
 
       def with_each(field)
-        Login.new(claims.map { |claim| claim.dup.tap { |copy| copy[field] = yield(claim) } })
+        Login.new(claims.map { |claim| claim.dup.tap { |copy| copy[field] = yield(claim) } }, is_new: new?)
       end
     end
   end

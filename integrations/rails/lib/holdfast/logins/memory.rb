@@ -8,7 +8,9 @@ module Holdfast
     # The stand-in for `Server` in tests and development. It admits every login that it has not ended itself, so that
     # test helpers work and a restart logs nobody out.
     class Memory
-      Entry = Struct.new(:user, :value, :created_ms, :used_ms, :ends_ms)
+      Entry = Struct.new(:user, :value, :created_ms, :used_ms, :ends_ms, :state, :record)
+      # A user's pending logins and machines together.
+      NON_DEVICES_MAX = 100
       TRANSITION_KEY = /login:t\h{31}\z/
 
       def initialize
@@ -21,14 +23,16 @@ module Holdfast
       def create(records)
         @monitor.synchronize do
           records.each do |record|
-            evict(record) if record.limit
-            @entries[record.key] = entry(record.user, record.value, record.lifetime_ms)
+            make_room(record) if record.state
+            @entries[record.key] = entry(record.user, record)
           end
         end
       end
 
       def check(checks)
-        @monitor.synchronize { checks.all? { |key, user| admit(key, user) } }
+        @monitor.synchronize do
+          checks.all? { |key, user, ttl_ms| admit(key, user).tap { |exists| promote(key) if exists && !ttl_ms } }
+        end
       end
 
       def rename(key, new_key, user)
@@ -53,7 +57,7 @@ module Holdfast
 
       def list(user, prefix)
         rows = @monitor.synchronize { entries(user, prefix) }
-        rows.map { |key, one| [key, one.created_ms, one.used_ms, one.value, nil] }.sort_by(&:second)
+        rows.map { |key, one| [key, one.created_ms, one.used_ms, one.value, nil, one.state] }.sort_by(&:second)
       end
 
       def set?(key) = @markers.include?(key)
@@ -62,16 +66,37 @@ module Holdfast
       private
 
       def now_ms = Time.now.to_r * 1000
-      def entry(user, value = '{}', lifetime_ms = nil) = Entry.new(user, value, now_ms, now_ms, ends_ms(lifetime_ms))
-      def ends_ms(lifetime_ms) = lifetime_ms ? now_ms + lifetime_ms : Float::INFINITY
+
+      def entry(user, record = nil)
+        ends_ms = now_ms + (record&.lifetime_ms || Float::INFINITY)
+        Entry.new(user, record&.value || '{}', now_ms, now_ms, ends_ms, record&.state, record)
+      end
 
       def entries(user, prefix)
         @entries.select { |key, one| one.user == user && key.start_with?(prefix) && one.ends_ms > now_ms }
       end
 
-      def evict(record)
-        recent_first = entries(record.user, record.limit_prefix).sort_by { |_, one| -one.used_ms }.map(&:first)
-        recent_first.drop(record.limit - 1).each { |key| delete(key) }
+      def make_room(record)
+        others = entries(record.user, record.limit_prefix).select { |_, one| one.state }
+        evict(others, NON_DEVICES_MAX - 1) { |one| one.record.agent == record.agent }
+      end
+
+      # Makes a pending login a device. Its limit counts the devices and the older pending logins.
+      def promote(key)
+        own = @entries[key]
+        return unless own&.state == 'pending'
+
+        all = entries(own.user, own.record.limit_prefix)
+        older = all.keys.take_while { |other| other != key }
+        counted = all.select { |other, one| one.state.nil? || (one.state == 'pending' && older.include?(other)) }
+        evict(counted, own.record.limit - 1) { |one| one.state == 'pending' } if own.record.limit
+        own.state = nil
+      end
+
+      # The entries for which the block is true go first, and among equals, the least recently used one.
+      def evict(candidates, kept)
+        ranked = candidates.sort_by { |_, one| [yield(one) ? 0 : 1, one.used_ms] }
+        ranked.reverse.drop(kept).each { |(key, _)| delete(key) }
       end
 
       def admit(key, user)

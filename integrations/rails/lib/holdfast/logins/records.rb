@@ -2,16 +2,8 @@
 
 module Holdfast
   module Logins
-    # One of a user's logins. Its ID is no credential. Browsers supply `agent`, so never mark it as safe HTML.
-    Device = Struct.new(:id, :name, :agent, :address, :created_at, :last_used_at, :current, keyword_init: true) do
-      def current? = current
-      def impersonation? = id.start_with?('i')
-
-      # Whether this entry stands for all of the user's logins from before the gem.
-      def transition? = id.start_with?('t')
-    end
-
-    NewRecord = Struct.new(:key, :user, :value, :ttl_ms, :lifetime_ms, :limit, :limit_prefix, :agent,
+    # The state is 'pending', 'machine' or nil.
+    NewRecord = Struct.new(:key, :user, :value, :ttl_ms, :lifetime_ms, :limit, :limit_prefix, :agent, :state,
                            keyword_init: true)
 
     # The login records of one scope, and the rules for them that need no request.
@@ -34,7 +26,8 @@ module Holdfast
       def check(login, idle = 0)
         lasting = login.lasting(ttl_ms(idle))
         checks = keys(login).zip(login.claims, lasting.claims).map do |key, before, after|
-          [key, after.user, (after.ttl_ms if after.ttl_ms > before.ttl_ms)]
+          # With a TTL, the check of a new record does not count as the browser's return.
+          [key, after.user, (after.ttl_ms if after.ttl_ms > before.ttl_ms || login.new?)]
         end
         lasting if @store.check(checks)
       end
@@ -45,7 +38,7 @@ module Holdfast
       end
 
       # Logs the user in, in a request that has been `admitted` with that login, or is anonymous.
-      def start(admitted, user, idle, agent:, address:)
+      def start(admitted, user, idle, agent:, address:, machine: false)
         if (repeated = admitted&.up_to(user))
           impersonations = keys(admitted).drop(repeated.claims.size).each { |key| @store.delete(key) }
           return prolong(impersonations.any? ? repeated.unconfirmed : repeated, idle)
@@ -53,11 +46,13 @@ module Holdfast
 
         # The password may not have been the new user's, so a change of the user counts as an impersonation.
         earlier = admitted ? prolong(admitted, idle).claims : []
-        login = Login.new([*earlier, Claim.new(user, new_secret, ttl_ms(idle), admitted ? 0 : Time.now.to_i)])
+        claim = Claim.new(user, new_secret, ttl_ms(idle), admitted ? 0 : Time.now.to_i)
+        login = Login.new([*earlier, claim], is_new: admitted.nil? || admitted.new?)
+        state = machine ? 'machine' : 'pending' unless admitted
         agent = clean(agent)
         record = NewRecord.new(key: keys(login).last, user:, value: value(agent, clean(address)), agent:,
-                               ttl_ms: ttl_ms(idle), lifetime_ms: @lifetime_ms,
-                               limit: (@limit unless admitted), limit_prefix: "#{@prefix}d")
+                               ttl_ms: ttl_ms(idle), lifetime_ms: @lifetime_ms, state:,
+                               limit: (@limit unless admitted || machine), limit_prefix: "#{@prefix}d")
         @store.create([record])
         login
       end
@@ -70,22 +65,18 @@ module Holdfast
         existed.values_at(*keys(login)).all?
       end
 
-      def devices(login)
-        @store.list(login.user, @prefix).map do |key, created_ms, used_ms, value, label|
-          details = parse(value)
-          Device.new(id: key[-32..], name: label.to_s, agent: details['agent'].to_s, address: details['address'].to_s,
-                     created_at: time(created_ms), last_used_at: time(used_ms), current: key == keys(login).last)
-        end
-      end
-
+      def devices(user, current = nil) = list(user, current).devices
       def id_of(login) = keys(login).last.delete_prefix(@prefix)
 
-      def end_device(user, id)
-        # A shorter ID would be a prefix of other devices' keys.
+      # Ends every record that the device stands for in the list.
+      def end_device(login, id)
         return false unless id.is_a?(String) && DEVICE_ID.match?(id.b)
 
-        had_transition = @store.delete(key('t', user))
-        @prefix + id == key('t', user) ? had_transition : @store.delete_user(user, @prefix + id).positive?
+        transition = key('t', login.user)
+        had_transition = @store.delete(transition)
+        return had_transition if @prefix + id == transition
+
+        list(login.user, login).ids_with(id).map { |one| @store.delete(@prefix + one) }.any?
       end
 
       # Moves the record to a new secret, which ends every copy of this device's cookies. Returns nil if it is gone.
@@ -120,7 +111,7 @@ module Holdfast
       def key(letter, source) = "#{@prefix}#{letter}#{Digest::SHA256.hexdigest(source)[0, 31]}"
       def new_secret = SecureRandom.urlsafe_base64(24)
       def ttl_ms(idle) = (idle.to_f * 1000 * TTL_MARGIN).ceil
-      def time(milliseconds) = Time.zone.at(milliseconds / 1000r)
+      def list(user, current) = DeviceList.new(@store.list(user, @prefix), current && id_of(current))
       def value(agent, address) = JSON.generate({ agent:, address: })
 
       def keys(login)
@@ -133,12 +124,6 @@ module Holdfast
 
       def clean(header)
         header.to_s.byteslice(0, 4 * HEADER_MAX).force_encoding('UTF-8').scrub('').gsub(/\p{Cc}/, '')[0, HEADER_MAX]
-      end
-
-      def parse(value)
-        Hash.try_convert(JSON.parse(value.to_s)) || {}
-      rescue JSON::ParserError
-        {}
       end
     end
   end

@@ -25,7 +25,9 @@ module Holdfast
       end
 
       def create(records)
-        call_all(records.map { |record| create_command(record) })
+        logins, others = records.partition(&:state)
+        logins.each { |record| call_with_option(create_command(record), record.state.upcase) }
+        call_all(others.map { |record| create_command(record) }) if others.any?
       end
 
       # Whether all the records exist. Each check has a key, a user, and a new TTL or nil.
@@ -35,7 +37,7 @@ module Holdfast
 
       def rename(key, new_key, user) = call('SESSION.RENAME', key, new_key, user) == 1
       def delete(key) = call('DEL', key) == 1
-      def list(user, prefix) = call('SESSION.LIST', user, 'PREFIX', prefix, 'WITHVALUES')
+      def list(user, prefix) = call_with_option(['SESSION.LIST', user, 'PREFIX', prefix, 'WITHVALUES'], 'WITHSTATE')
       def set?(key) = call('EXISTS', key) == 1
       def set(key) = call('SET', key, '1')
 
@@ -56,6 +58,13 @@ module Holdfast
       end
 
       def call(*command) = with_client { |client| client.call(*command) }
+
+      # A proxy of 0.10.0 refuses the option, and has then done nothing, so this repeats the command without it.
+      def call_with_option(command, option)
+        call(*command, option)
+      rescue ServerError => e
+        e.message.include?('ERR syntax error') ? call(*command) : raise
+      end
 
       # Takes one round trip.
       def call_all(commands)

@@ -9,6 +9,9 @@ import java.time.Instant;
  * @param label such as "Firefox on Windows"
  * @param agent the User-Agent header of the login
  * @param address the client's address at the login
+ * @param isPending the client has made no request since its login, as is usual for a script
+ * @param isMachine the application has marked the login as a machine's, so the limit does not count it
+ * @param count the number of pending logins, or of machines, with this agent and address
  */
 public record Device(
     String id,
@@ -18,7 +21,23 @@ public record Device(
     String address,
     Instant createdAt,
     Instant lastUsedAt,
-    boolean isCurrent) {
+    boolean isCurrent,
+    boolean isPending,
+    boolean isMachine,
+    int count) {
+
+  /** A single login that is neither pending nor a machine's. */
+  public Device(
+      String id,
+      Kind kind,
+      String label,
+      String agent,
+      String address,
+      Instant createdAt,
+      Instant lastUsedAt,
+      boolean isCurrent) {
+    this(id, kind, label, agent, address, createdAt, lastUsedAt, isCurrent, false, false, 1);
+  }
 
   /** A transition record stands for all of the user's logins from before the starter. */
   public enum Kind { DEVICE, IMPERSONATION, TRANSITION }

@@ -23,7 +23,12 @@ public class HoldfastLogins {
     return of(request).devices();
   }
 
-  /** Logs out one of those devices. Returns false if the user has no device with this ID. */
+  /** Lists any user's devices, as for an administrator's page. */
+  public List<Device> devicesOf(String user) {
+    return records.list(user, "").devices();
+  }
+
+  /** Logs out one device of the request's user. Returns false if the user has no device with this ID. */
   public boolean end(HttpServletRequest request, String id) {
     return of(request).end(id);
   }
@@ -54,6 +59,11 @@ public class HoldfastLogins {
    */
   public void start(HttpServletRequest request) {
     of(request).start();
+  }
+
+  /** Call this before the login of a program that returns its cookies. The limit on devices does not count it. */
+  public void markAsMachine(HttpServletRequest request) {
+    of(request).markAsMachine();
   }
 
   /** Keeps these users' logins from before the starter valid for a time, and returns their number. It runs once. */

@@ -16,7 +16,7 @@ record Login(String user, String secret, boolean isImpersonation) {
   private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
   private static final Pattern ENCODED = Pattern.compile("([di])\\.([\\w-]*)\\.([\\w-]+)");
   private static final int SECRET_BYTES = 24;
-  private static final int HASH_DIGITS = 31;
+  static final int HASH_DIGITS = 31;
 
   static Login withoutSecret(String user) {
     return new Login(user, "", false);

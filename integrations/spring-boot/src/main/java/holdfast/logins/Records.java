@@ -8,15 +8,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.boot.json.JsonParseException;
-import org.springframework.boot.json.JsonParserFactory;
 import org.springframework.boot.json.JsonWriter;
 
 /** The keys and commands of docs/reference/login-records.md. Nothing here knows servlets or Spring Security. */
@@ -39,24 +37,28 @@ final class Records {
     this.prefix = properties.prefix() + "login:";
   }
 
-  Login create(String user, boolean isImpersonation, long ttlS, @Nullable String agent, @Nullable String address) {
-    var login = new Login(user, "", isImpersonation).withNewSecret();
+  /** Returns the login with its new secret. */
+  Login create(Login wanted, boolean isMachine, long ttlS, @Nullable String agent, @Nullable String address) {
+    var login = wanted.withNewSecret();
+    var user = login.user();
     var value = JsonWriter.standard().writeToString(Map.of("agent", cleaned(agent), "address", cleaned(address)));
     var words = new ArrayList<>(List.of(keyOf(login), user, value, "PX", ttlOf(ttlS), "AGENT", cleaned(agent)));
     if (properties.lifetime() != null) words.addAll(List.of("LIFETIME", "" + properties.lifetime().toMillis()));
-    if (properties.limit() != null && !isImpersonation) {
+    if (properties.limit() != null && !login.isImpersonation() && !isMachine) {
       words.addAll(List.of("LIMIT", "" + properties.limit(), "PREFIX", prefix + "d"));
     }
-    server.send("SESSION.CREATE", words.toArray(String[]::new));
+    sendWithOption("SESSION.CREATE", words, login.isImpersonation() ? null : isMachine ? "MACHINE" : "PENDING");
     return login;
   }
 
+  /** Counts as the browser's return, which makes a pending login a device. */
   boolean exists(Login login) {
     return number("SESSION.CHECK", keyOf(login), login.user()) != 0;
   }
 
-  void setTtl(Login login, long ttlS) {
-    number("SESSION.CHECK", keyOf(login), login.user(), "PX", ttlOf(ttlS));
+  /** Returns whether the record exists. A pending login stays pending. */
+  boolean setTtl(Login login, long ttlS) {
+    return number("SESSION.CHECK", keyOf(login), login.user(), "PX", ttlOf(ttlS)) != 0;
   }
 
   /** Moves the record to a new secret. Returns null if it is gone. */
@@ -65,9 +67,10 @@ final class Records {
     return number("SESSION.RENAME", keyOf(login), keyOf(renewed), login.user()) == 0 ? null : renewed;
   }
 
-  List<Device> list(Login current) {
-    var rows = (List<?>) server.send("SESSION.LIST", current.user(), "PREFIX", prefix, "WITHVALUES");
-    return rows.stream().map(row -> deviceOf((List<?>) row, current.id())).toList();
+  /** Marks the device with the ID {@code currentId}, which may be empty. */
+  DeviceList list(String user, String currentId) {
+    var rows = sendWithOption("SESSION.LIST", List.of(user, "PREFIX", prefix, "WITHVALUES"), "WITHSTATE");
+    return new DeviceList((List<?>) rows, prefix, currentId);
   }
 
   /** Returns false if somebody else had already ended the login. */
@@ -77,12 +80,14 @@ final class Records {
     return login.hasSecret() ? number("DEL", keyOf(login)) > 0 : existed;
   }
 
-  /** Returns whether the user had this device. */
-  boolean endDevice(String user, String id) {
+  /** Ends every record that the device stands for in the list, and returns whether the user had this device. */
+  boolean endDevice(Login current, String id) {
     if (!ID.matcher(id).matches()) return false;
-    boolean hadTransition = endTransition(user);
-    if (id.equals(Login.withoutSecret(user).id())) return hadTransition;
-    return number("SESSION.DELUSER", user, "PREFIX", prefix + id) > 0;
+    boolean hadTransition = endTransition(current.user());
+    if (id.equals(Login.withoutSecret(current.user()).id())) return hadTransition;
+    // A cluster client cannot delete keys of several slots with one command.
+    var ids = list(current.user(), current.id()).idsWith(id);
+    return ids.stream().mapToLong(one -> number("DEL", prefix + one)).sum() > 0;
   }
 
   long endOthers(Login kept) {
@@ -128,6 +133,16 @@ final class Records {
     return number("DEL", keyOf(Login.withoutSecret(user))) > 0;
   }
 
+  /** A proxy of 0.10.0 refuses the option, and has then done nothing, so this repeats the command without it. */
+  private @Nullable Object sendWithOption(String command, List<String> words, @Nullable String option) {
+    try {
+      return server.send(command, Stream.concat(words.stream(), Stream.ofNullable(option)).toArray(String[]::new));
+    } catch (LoginsException error) {
+      if (option == null || !error.getMessage().contains("ERR syntax error")) throw error;
+      return server.send(command, words.toArray(String[]::new));
+    }
+  }
+
   private long number(String command, String... words) {
     if (server.send(command, words) instanceof Long reply) return reply;
     throw new LoginsException("the reply to " + command + " is not an integer.");
@@ -135,35 +150,6 @@ final class Records {
 
   private String keyOf(Login login) {
     return prefix + login.id();
-  }
-
-  private Device deviceOf(List<?> row, String currentId) {
-    var id = textOf(row.get(0)).substring(prefix.length());
-    var kind = id.startsWith("t") ? Device.Kind.TRANSITION
-        : id.startsWith("i") ? Device.Kind.IMPERSONATION : Device.Kind.DEVICE;
-    var details = detailsOf(textOf(row.get(3)));
-    return new Device(
-        id,
-        kind,
-        textOf(row.get(4)),
-        Objects.toString(details.get("agent"), ""),
-        Objects.toString(details.get("address"), ""),
-        Instant.ofEpochMilli((Long) row.get(1)),
-        Instant.ofEpochMilli((Long) row.get(2)),
-        id.equals(currentId));
-  }
-
-  private static Map<String, Object> detailsOf(String value) {
-    try {
-      return JsonParserFactory.getJsonParser().parseMap(value);
-    } catch (JsonParseException error) {
-      // Somebody else's value must not hide a device from its user.
-      return Map.of();
-    }
-  }
-
-  private static String textOf(@Nullable Object reply) {
-    return reply instanceof byte[] bytes ? new String(bytes, UTF_8) : "";
   }
 
   private static String ttlOf(long ttlS) {

@@ -46,6 +46,9 @@ final class RequestLogins {
   private @Nullable Login remembered;
   /** The "remember me" cookie that the response sets. */
   private @Nullable Cookie issued;
+  /** Whether this request has created the device's record. */
+  private boolean isFresh;
+  private boolean isMachine;
   private boolean isForgotten;
   private boolean isLeaving;
   private boolean hasFailed;
@@ -174,13 +177,18 @@ final class RequestLogins {
   }
 
   List<Device> devices() {
-    return records.list(current());
+    var login = current();
+    return records.list(login.user(), login.id()).devices();
+  }
+
+  void markAsMachine() {
+    isMachine = true;
   }
 
   boolean end(String id) {
     var login = confirmed();
     recheck(state.chain());
-    boolean hasEnded = records.endDevice(login.user(), id);
+    boolean hasEnded = records.endDevice(login, id);
     if (id.equals(login.id())) clear();
     return hasEnded;
   }
@@ -274,11 +282,13 @@ final class RequestLogins {
   }
 
   private SessionState freshState(String user, long ttlS) {
+    isFresh = true;
     return new SessionState(List.of(create(user, false, ttlS)), System.currentTimeMillis(), ttlS);
   }
 
   private Login create(String user, boolean isImpersonation, long ttlS) {
-    return records.create(user, isImpersonation, ttlS, request.getHeader("User-Agent"), request.getRemoteAddr());
+    var wanted = new Login(user, "", isImpersonation);
+    return records.create(wanted, isMachine, ttlS, request.getHeader("User-Agent"), request.getRemoteAddr());
   }
 
   /** Spring's filter catches the exception, deletes its cookie, and continues without a user. */
@@ -327,7 +337,9 @@ final class RequestLogins {
   /** Refuses the request unless these of its records still exist. */
   private void recheck(List<Login> logins) {
     for (var login : logins) {
-      if (!records.exists(login)) throw refusal(login);
+      // A check by the request that has logged in must not count as the browser's return.
+      boolean exists = isFresh ? records.setTtl(login, state.ttlS()) : records.exists(login);
+      if (!exists) throw refusal(login);
     }
   }
 

@@ -7,16 +7,50 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Serves memory://. It admits every login that it has not ended itself, so that Spring's test helpers work. */
 final class StandIn implements Server {
   private static final Pattern TRANSITION_KEY = Pattern.compile(".*login:t[0-9a-f]{31}");
+  /** A user's pending logins and machines together. */
+  private static final int NON_DEVICES_MAX = 100;
 
-  private record Entry(String user, String value, long createdMs, long usedMs, long endMs) {}
+  private static final class Entry {
+    /** The arguments of the SESSION.CREATE that made it. */
+    final String[] words;
+    final long createdMs;
+    long usedMs;
+    /** "pending", "machine" or empty. */
+    String state;
+
+    Entry(long nowMs, String... words) {
+      this.words = words;
+      createdMs = nowMs;
+      usedMs = nowMs;
+      // The options come in pairs, except for a last word such as PENDING.
+      state = words.length % 2 == 0 ? words[words.length - 1].toLowerCase(Locale.ROOT) : "";
+    }
+
+    boolean isOf(String user) {
+      return words[1].equals(user);
+    }
+
+    boolean isPending() {
+      return state.equals("pending");
+    }
+
+    boolean isOver(long nowMs) {
+      var lifetimeMs = option(words, "LIFETIME");
+      return lifetimeMs != null && createdMs + Long.parseLong(lifetimeMs) <= nowMs;
+    }
+  }
 
   private final Map<String, Entry> entries = new LinkedHashMap<>();
   private final Set<String> ended = new HashSet<>();
@@ -24,12 +58,13 @@ final class StandIn implements Server {
   @Override
   public synchronized @Nullable Object send(String command, String... words) {
     long nowMs = System.currentTimeMillis();
-    end(entries.keySet().stream().filter(key -> entries.get(key).endMs() <= nowMs).toList());
+    end(entries.keySet().stream().filter(key -> entries.get(key).isOver(nowMs)).toList());
+    var byAge = Comparator.comparingLong((String key) -> entries.get(key).createdMs);
     return switch (command) {
       case "SESSION.CREATE" -> create(words, nowMs);
-      case "SESSION.CHECK" -> check(words[0], words[1], nowMs);
+      case "SESSION.CHECK" -> check(words[0], words[1], words.length == 2, nowMs);
       case "SESSION.RENAME" -> rename(words[0], words[1], words[2], nowMs);
-      case "SESSION.LIST" -> keysOf(words[0], words[2]).stream().map(this::row).toList();
+      case "SESSION.LIST" -> keysOf(words[0], words[2]).stream().sorted(byAge).map(this::row).toList();
       case "SESSION.DELUSER" -> {
         var kept = option(words, "EXCEPT");
         yield end(keysOf(words[0], words[2]).stream().filter(key -> !key.equals(kept)).toList());
@@ -40,27 +75,46 @@ final class StandIn implements Server {
   }
 
   private byte[] create(String[] words, long nowMs) {
-    var limit = option(words, "LIMIT");
-    if (limit != null) {
-      var byUse = Comparator.comparingLong((String key) -> entries.get(key).usedMs());
-      var keys = keysOf(words[1], option(words, "PREFIX")).stream().sorted(byUse).toList();
-      end(keys.subList(0, Math.max(0, keys.size() + 1 - Integer.parseInt(limit))));
+    var entry = new Entry(nowMs, words);
+    if (!entry.state.isEmpty()) {
+      var keys = keysOf(words[1], words[0].substring(0, words[0].length() - Login.HASH_DIGITS));
+      var others = keys.stream().filter(key -> !entries.get(key).state.isEmpty()).toList();
+      evict(others, NON_DEVICES_MAX - 1, other -> Objects.equals(option(other.words, "AGENT"), option(words, "AGENT")));
     }
-    var lifetimeMs = option(words, "LIFETIME");
-    long endMs = lifetimeMs == null ? Long.MAX_VALUE : nowMs + Long.parseLong(lifetimeMs);
-    entries.put(words[0], new Entry(words[1], words[2], nowMs, nowMs, endMs));
+    entries.put(words[0], entry);
     return "OK".getBytes(UTF_8);
   }
 
-  private long check(String key, String user, long nowMs) {
-    var entry = entries.getOrDefault(key, new Entry(user, "{}", nowMs, nowMs, Long.MAX_VALUE));
-    if (ended.contains(key) || !entry.user().equals(user)) return 0;
-    entries.put(key, new Entry(user, entry.value(), entry.createdMs(), nowMs, entry.endMs()));
+  private long check(String key, String user, boolean isReturn, long nowMs) {
+    if (ended.contains(key)) return 0;
+    var entry = entries.computeIfAbsent(key, unknown -> new Entry(nowMs, key, user, "{}"));
+    if (!entry.isOf(user)) return 0;
+    entry.usedMs = nowMs;
+    if (isReturn && entry.isPending()) promote(key, entry);
     return 1;
   }
 
+  /** Makes a pending login a device. Its limit counts the devices and the older pending logins. */
+  private void promote(String key, Entry entry) {
+    var limit = option(entry.words, "LIMIT");
+    if (limit != null) {
+      var keys = keysOf(entry.words[1], option(entry.words, "PREFIX"));
+      var older = keys.subList(0, keys.indexOf(key)).stream().filter(other -> entries.get(other).isPending());
+      var devices = keys.stream().filter(other -> entries.get(other).state.isEmpty());
+      evict(Stream.concat(older, devices).toList(), Integer.parseInt(limit) - 1, Entry::isPending);
+    }
+    entry.state = "";
+  }
+
+  /** Among the entries that go first, and among the others, the least recently used one is the first to go. */
+  private void evict(List<String> keys, int kept, Predicate<Entry> goesFirst) {
+    var order = Comparator.comparing((Entry entry) -> !goesFirst.test(entry)).thenComparingLong(entry -> entry.usedMs);
+    var ranked = keys.stream().sorted(Comparator.comparing(entries::get, order));
+    end(ranked.limit(Math.max(0, keys.size() - kept)).toList());
+  }
+
   private long rename(String key, String newKey, String user, long nowMs) {
-    if (check(key, user, nowMs) == 0) return 0;
+    if (check(key, user, false, nowMs) == 0) return 0;
     entries.put(newKey, entries.get(key));
     return end(List.of(key));
   }
@@ -76,13 +130,14 @@ final class StandIn implements Server {
 
   private List<String> keysOf(String user, String prefix) {
     return entries.keySet().stream()
-        .filter(key -> key.startsWith(prefix) && entries.get(key).user().equals(user))
+        .filter(key -> key.startsWith(prefix) && entries.get(key).isOf(user))
         .toList();
   }
 
   private List<Object> row(String key) {
     var entry = entries.get(key);
-    return Arrays.asList(key.getBytes(UTF_8), entry.createdMs(), entry.usedMs(), entry.value().getBytes(UTF_8), null);
+    var value = entry.words[2].getBytes(UTF_8);
+    return Arrays.asList(key.getBytes(UTF_8), entry.createdMs, entry.usedMs, value, null, entry.state.getBytes(UTF_8));
   }
 
   /** Both commands that take options have them in pairs after their first three words. */

@@ -3,6 +3,7 @@ package holdfast.logins;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.security.test.web.servlet.request.SecurityMockMvcRequestPostProcessors.csrf;
+import static org.springframework.security.test.web.servlet.request.SecurityMockMvcRequestPostProcessors.httpBasic;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
 
@@ -13,6 +14,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -48,7 +50,8 @@ import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
 /** The configurations that the conformance test's application does not have. It runs on the stand-in. */
-@SpringBootTest(properties = {"holdfast.logins.prefix=shop:", "holdfast.logins.url=memory://"})
+@SpringBootTest(
+    properties = {"holdfast.logins.prefix=shop:", "holdfast.logins.url=memory://", "holdfast.logins.limit=1"})
 @AutoConfigureMockMvc
 @ExtendWith(OutputCaptureExtension.class)
 class LoginsTest {
@@ -79,6 +82,15 @@ class LoginsTest {
     }
 
     @Bean
+    @Order(2)
+    SecurityFilterChain basic(HttpSecurity http) {
+      return http.securityMatcher("/api/**")
+          .httpBasic(basic -> {})
+          .sessionManagement(sessions -> sessions.sessionCreationPolicy(SessionCreationPolicy.IF_REQUIRED))
+          .build();
+    }
+
+    @Bean
     SecurityFilterChain pages(HttpSecurity http) {
       return http.formLogin(form -> {})
           .rememberMe(remember -> remember.tokenRepository(new InMemoryTokenRepositoryImpl())
@@ -91,6 +103,18 @@ class LoginsTest {
     String page(HttpServletRequest request) {
       var user = request.getRemoteUser();
       return user == null ? "nobody" : user + " on " + logins.devices(request).size();
+    }
+
+    @GetMapping({"/api/end", "/end"})
+    void end(HttpServletRequest request) {
+      logins.end(request, Objects.requireNonNullElse(request.getParameter("id"), "d" + "0".repeat(31)));
+    }
+
+    @GetMapping("/machine")
+    void machine(HttpServletRequest request) {
+      logins.markAsMachine(request);
+      var authentication = new TestingAuthenticationToken(request.getParameter("user"), "", "ROLE_USER");
+      request.getSession().setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl(authentication));
     }
 
     @GetMapping("/leave")
@@ -185,6 +209,24 @@ class LoginsTest {
     assertThat(logins.endAll("eve")).isZero();
     assertThat(desk.page()).isEqualTo("fay on 1");
     assertThat(desk.restarted().page()).isEqualTo("fay on 1");
+  }
+
+  @Test
+  void countsOnlyBrowsersThatComeBack() throws Exception {
+    var laptop = new Browser().logIn("hal");
+    laptop.page();
+    var phone = new Browser().logIn("hal");
+    var renderer = new Browser();
+    renderer.send(get("/machine").param("user", "hal"));
+    renderer.page();
+    for (int count = 0; count < 101; count++) {
+      new Browser().send(get("/api/end").with(httpBasic("hal", "secret")).header("User-Agent", "Script"));
+    }
+    var rows = logins.devicesOf("hal");
+    assertThat(rows).map(one -> one.isPending() + " " + one.isMachine() + " " + one.count())
+        .containsExactly("false false 1", "true false 1", "false true 1", "true false 98");
+    laptop.send(get("/end").param("id", rows.get(3).id()));
+    assertThat(List.of(phone.page(), laptop.page(), renderer.page())).containsExactly("hal on 2", "nobody", "hal on 2");
   }
 
   @Test

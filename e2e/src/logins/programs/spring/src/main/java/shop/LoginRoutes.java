@@ -1,5 +1,7 @@
 package shop;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import holdfast.logins.Device;
 import holdfast.logins.HoldfastLogins;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -8,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import org.springframework.security.core.Authentication;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
@@ -16,7 +19,26 @@ import org.springframework.web.util.WebUtils;
 /** The routes that need the starter. */
 @RestController
 record LoginRoutes(HoldfastLogins logins) {
-  record Row(String id, String label, String agent, String address, long createdMs, long lastUsedMs, boolean isCurrent) {}
+  record Row(@JsonUnwrapped Device device, long createdMs, long lastUsedMs) {}
+
+  /** The application is also compiled with the previous release's starter, which lacks some methods. */
+  @SuppressWarnings("unchecked")
+  private <T> T call(String name, Object argument) {
+    var method = ReflectionUtils.findMethod(HoldfastLogins.class, name, (Class<?>[]) null);
+    return (T) ReflectionUtils.invokeMethod(method, logins, argument);
+  }
+
+  private static List<Row> rowsOf(List<Device> devices) {
+    return devices.stream()
+        .map(one -> new Row(one, one.createdAt().toEpochMilli(), one.lastUsedAt().toEpochMilli()))
+        .toList();
+  }
+
+  @GetMapping("/machine/{name}")
+  void machine(HttpServletRequest request, HttpServletResponse response, @PathVariable String name) {
+    call("markAsMachine", request);
+    Shop.save(Shop.authenticated(Shop.USERS.loadUserByUsername(name)), request, response);
+  }
 
   @GetMapping("/start/{name}")
   void start(HttpServletRequest request, HttpServletResponse response, @PathVariable String name) {
@@ -37,10 +59,12 @@ record LoginRoutes(HoldfastLogins logins) {
 
   @GetMapping("/list")
   List<Row> list(HttpServletRequest request) {
-    return logins.devices(request).stream()
-        .map(one -> new Row(one.id(), one.label(), one.agent(), one.address(), one.createdAt().toEpochMilli(),
-            one.lastUsedAt().toEpochMilli(), one.isCurrent()))
-        .toList();
+    return rowsOf(logins.devices(request));
+  }
+
+  @GetMapping("/list-of/{user}")
+  List<Row> listOf(@PathVariable String user) {
+    return rowsOf(call("devicesOf", user));
   }
 
   @GetMapping("/end/{id}")
