@@ -135,11 +135,9 @@ class FlaskTest(TestCase):
         self.assertEqual(self.visit(client), "")
         self.assertEqual([client.get_cookie(name) for name in ("session", "remember_token", OWN_COOKIE)], [None] * 3)
 
-    def test_strong_protection_ends_the_record(self):
-        self.app.config["SESSION_PROTECTION"] = "strong"
-        client = self.logged_in("ann")
-        client.environ_base["REMOTE_ADDR"] = "192.0.2.1"
-        self.assertEqual(self.visit(client), "")
+    def test_a_logout_after_clearing_the_session_is_final_with_the_user_function(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
+        self.visit(self.logged_in("ann"), lambda: (session.clear(), logout_user()))
         self.assertEqual(self.end_all("ann"), 0)
 
     def test_a_late_mark_for_a_machine_is_an_error(self):

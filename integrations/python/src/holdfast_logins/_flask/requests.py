@@ -28,7 +28,6 @@ def connect(app: Flask) -> None:
     flask_login.user_logged_in.connect(_on_login, app)
     flask_login.user_login_confirmed.connect(_on_confirmed, app)
     flask_login.user_logged_out.connect(_on_logout, app)
-    flask_login.session_protected.connect(_on_protected, app)
     app.after_request(_end_cleared_login)
     # Flask calls these functions in reverse order, so no other one changes the session after this one.
     app.after_request_funcs[None].insert(0, _before_saving)
@@ -38,6 +37,7 @@ def connect(app: Flask) -> None:
 @dataclass
 class RequestState:
     login: Login | None = None
+    is_noted: bool = False
     is_checked: bool = False
     is_refused: bool = False
     is_machine: bool = False
@@ -46,7 +46,7 @@ class RequestState:
     ends_if_cleared: bool = False
     failure: Exception | None = None
     fields_before: dict[str, Any] = field(default_factory=dict)
-    """The session's login, which a failure restores."""
+    """The session's login as the request presented it, which a failure restores."""
 
 
 def request_state() -> RequestState:
@@ -62,8 +62,8 @@ def _has_user() -> bool:
 
 def _change_session_id() -> None:
     # Flask's own sessions are cookies, which have no ID. Nor has the copy that Flask-SocketIO gives to its handlers.
-    regenerate = getattr(current_app.session_interface, "regenerate", None)
-    if regenerate and hasattr(session, "sid"):
+    is_copy = hasattr(request, "sid") and not hasattr(session, "sid")
+    if not is_copy and (regenerate := getattr(current_app.session_interface, "regenerate", None)):
         regenerate(session)
 
 
@@ -82,7 +82,7 @@ def _store(login: Login) -> None:
 
 def _refuse() -> None:
     state = request_state()
-    state.is_refused, state.ends_if_cleared = True, False
+    state.is_checked, state.is_refused, state.ends_if_cleared = True, True, False
     _change_session_id()
     session.clear()
     if remember_setting("NAME") in request.cookies:
@@ -124,7 +124,9 @@ def _failing_safely() -> Iterator[None]:
 
 
 def _note_session() -> None:
-    request_state().fields_before = {name: session[name] for name in LOGIN_FIELDS if name in session}
+    state = request_state()
+    if not state.is_noted:
+        state.is_noted, state.fields_before = True, {name: session[name] for name in LOGIN_FIELDS if name in session}
 
 
 def _check(login: Login, has_session: bool) -> bool:
@@ -158,11 +160,10 @@ def _admit(app: Flask) -> None:
     if state.is_checked and not state.failure:
         return
     logins = get_logins()
-    if not state.is_checked and not state.failure:
-        state.is_checked = True
-        _note_session()
+    state.is_checked = True
+    _note_session()
     with _failing_safely():
-        session_id, cookie_id = session.get("_user_id"), remembered_id()
+        session_id, cookie_id = state.fields_before.get("_user_id"), remembered_id()
         session_user = None if session_id is None else find_user(session_id)
         remembered = session_user if cookie_id == session_id else cookie_id and find_user(cookie_id)
         user = session_user or remembered
@@ -170,14 +171,14 @@ def _admit(app: Flask) -> None:
             # If the session's account is gone, the next login in this browser is no impersonation.
             state.login, state.ends_if_cleared = None, False
             return
-        stored = Login.load(session.get(SESSION_FIELD), user) if session_user else None
+        stored = Login.load(state.fields_before.get(SESSION_FIELD), user) if session_user else None
         login = stored or remembered_login(user) or Login.without_secret(user)
         if not _check(login, session_user is not None):
             return
         if remembered and not login.up_to(remembered):
             # If the session's user has vanished, Flask-Login would fall back to this cookie, which was not checked.
             session["_remember"] = "clear"
-        if session_user:
+        if session_user and session.get("_user_id") == session_id:
             _store(logins.extend(login, idle_s()))
 
 
@@ -237,12 +238,6 @@ def _on_logout(app: Flask, **_: object) -> None:
             _change_session_id()
             del session[SESSION_FIELD]
         session.pop(RENEWED_FIELD, None)
-
-
-def _on_protected(app: Flask) -> None:
-    """Flask-Login's strong protection logs a browser out if its address or its agent has changed."""
-    if not _has_user() and session.get("_remember") == "clear":
-        _on_logout(app)
 
 
 def _end_cleared_login(response: Response) -> Response:
