@@ -80,6 +80,8 @@ class SecurityTest(TestCase):
             SECURITY_PASSWORD_HASH="plaintext",
             SECURITY_CHANGEABLE=True,
             SECURITY_RECOVERABLE=True,
+            SECURITY_REGISTERABLE=True,
+            SECURITY_SEND_REGISTER_EMAIL=False,
             SECURITY_SEND_PASSWORD_CHANGE_EMAIL=False,
             SECURITY_SEND_PASSWORD_RESET_NOTICE_EMAIL=False,
             SECURITY_EMAIL_VALIDATOR_ARGS={"check_deliverability": False},
@@ -128,6 +130,11 @@ class SecurityTest(TestCase):
         self.assertEqual(self.kinds("ann"), "dd")
         self.end_all("ann")
         self.assertEqual((self.name(laptop), self.name(phone)), ("", ""))
+
+    def test_a_registration_logs_in_before_its_user_is_saved(self):
+        client = self.app.test_client()
+        client.post("/register", data={"email": "cy@example.com", "password": NEW, "password_confirm": NEW})
+        self.assertEqual((self.name(client), self.kinds("cy")), ("cy", "d"))
 
     def test_a_reset_leaves_no_device(self):
         self.logged_in("ann")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from typing import Any
 
 from flask import current_app
@@ -30,6 +31,14 @@ def load_account(framework_id: object) -> Any:
     """Calls the application's `user_loader`."""
     loader = login_manager()._user_callback
     return loader(user_id(framework_id)) if loader else None
+
+
+def flush_new_account(account: object) -> None:
+    """A registration can log its user in before SQLAlchemy has inserted the row, and so before the user has an ID."""
+    sqlalchemy = sys.modules.get("sqlalchemy")
+    state = sqlalchemy and sqlalchemy.inspect(account, raiseerr=False)
+    if state and getattr(state, "pending", False):
+        state.session.flush()
 
 
 def find_user(framework_id: object) -> str | None:
