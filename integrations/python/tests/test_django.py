@@ -1,5 +1,6 @@
 """What the conformance test cannot see over HTTP. These tests use the stand-in, as an application's own tests would."""
 
+import pickle
 import time
 from datetime import timedelta
 from unittest.mock import patch
@@ -53,6 +54,13 @@ connection.creation.create_test_db(verbosity=0)
 
 
 def view(request, action=""):
+    if action == "password":
+        # An API that authenticates by a token has not loaded the session.
+        request.user = User.objects.get()
+        request.user.set_password("new")
+        request.user.save()
+        auth.update_session_auth_hash(request, request.user)
+        return HttpResponse()
     name = request.user.username
     if action:
         request.session.delete()
@@ -107,6 +115,9 @@ class SessionTest(Case):
         earlier["cart"] = "book"
         earlier.save()
         self.assertEqual(SessionStore(earlier.session_key)["cart"], "book")
+
+    def test_a_session_can_be_pickled(self):
+        self.assertIn(b"_holdfast_login", pickle.dumps(request_of(logged_in(self.ann)).session))
 
     def test_flushing_or_clearing_the_session_ends_the_login(self):
         logged_in(self.ann).session.flush()
@@ -241,6 +252,12 @@ class AccountTest(Case):
         self.ann.set_unusable_password()
         self.ann.save()
         self.assertEqual(device_count(self.ann), 0)
+
+    def test_a_password_change_spares_a_session_that_is_not_loaded_yet(self):
+        client = logged_in(self.ann)
+        logged_in(self.ann)
+        client.get("/password")
+        self.assertEqual((name_of(client), device_count(self.ann)), ("ann", 1))
 
     def test_a_password_that_is_not_stored_ends_nothing(self):
         client = logged_in(self.ann)

@@ -51,8 +51,32 @@ async function resetInOwnBrowser(site: Site): Promise<void> {
   await site.assertOut(laptop, 'a login outlived a reset');
 }
 
+/** A single-page application changes the password with its API token, and its browser also sends the session's cookie. */
+async function passwordByToken(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const [laptop, phone] = [await first.addDevice(ann), await first.addDevice(ann)];
+  await second.call(laptop, `token-password/${ann.name}`);
+  assert.equal((await site.keys(ann)).length, 1, 'a password change must leave this device, and no other');
+  await site.assertIn(laptop, ann, 'a password change logged its own browser out');
+  await site.assertOut(phone, 'a device outlived a password change');
+}
+
+/** A library for single sign-on calls `login()` itself, so the manual's receiver reports the proof. */
+async function loginByLibrary(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const [ann, bob] = [await first.register(), await first.register('bob')];
+  const browser = await first.addDevice(ann);
+  await first.call(browser, `library/${bob.name}`);
+  await site.assertIn(browser, bob, "a library's login failed");
+  assert.deepEqual(await site.keys(ann), [], "a library's login did not end the other user's");
+  assert.match((await site.keys(bob)).join(), /^[^,]*:login:d[^,]*$/, "a library's login must be one device");
+}
+
 export const djangoCases: Readonly<Record<string, Case>> = {
   expiry: { run: expiry, needs: 'tap' },
   'destroyed-session': { run: destroyedSession },
+  'token-password': { run: passwordByToken },
+  'library-login': { run: loginByLibrary },
   'own-reset': { run: resetInOwnBrowser },
 };

@@ -26,7 +26,7 @@ function variant(engine: string, env: Record<string, string> = {}): Variant {
       'recipe.py': ['django'],
       'logins.py': ['django-logins'],
       'tenants.py': ['django-tenants'],
-      'flows.py': ['django-sso', 'django-machine'],
+      'flows.py': ['django-sso', 'django-sso-views', 'django-machine'],
       'views.py': ['django-devices'],
       'devices.html': ['django-devices-template'],
     },
@@ -70,7 +70,14 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
       ),
       inSession('rule-4', 'an anonymous request after a refusal', REFUSAL, 'raise NotLoggedInError'),
       inSession('rule-5', 'a new ID after start', '            self.cycle_key()', '            pass'),
-      inSession('password', 'the end of other devices', 'elif self._has_new_password():', 'elif False:'),
+      {
+        case: 'password',
+        what: 'the end of other devices',
+        edits: [
+          ['src/holdfast_logins/django/_session.py', 'elif self._has_new_password():', 'elif False:'],
+          ['src/holdfast_logins/django/_accounts.py', 'post_save.connect(_on_save, model)', 'pass'],
+        ],
+      },
       inSession('logout', 'the end of the record', 'if is_logout:', 'if False:'),
       inSession('rule-7', 'the record that outlasts a flush', 'if is_logout:', 'if True:'),
       inSession(
@@ -101,6 +108,7 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
       inAccounts('rule-16', 'the hook for a password', 'post_save.connect(_on_save, model)', 'pass'),
       inAccounts('rule-16', 'the hook for a deletion', 'pre_delete.connect(_on_delete, model)', 'pass'),
       inAccounts('own-reset', "the end of the request's own login", 'context.at_end(end_own)', 'pass'),
+      inAccounts('token-password', 'the loading of its session', 'session.get(HASH_SESSION_KEY)', 'pass'),
       ...coreRemovals,
     ],
   },

@@ -62,6 +62,7 @@ if has_allauth:
     options.update(ACCOUNT_RATE_LIMITS=False, ACCOUNT_EMAIL_VERIFICATION="none", MFA_TOTP_TOLERANCE=1)
 if postgres := env("POSTGRES"):
     options.update(import_module("django_tenant_site").tenant_settings(options, postgres))
+options["INSTALLED_APPS"] = tuple(options["INSTALLED_APPS"])  # The manual's settings must also extend a tuple.
 for file in ["recipe.py", "logins.py", *env("FURTHER_SETTINGS", "").split()] if env("LOGINS_URL") else ["recipe.py"]:
     exec(Path(file).read_text(), options)
 if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
@@ -204,6 +205,13 @@ def act(request, action, word):
             logins.start(request)
         case "sso":
             import_module("flows").log_in_verified(request, User.objects.get(username=word))
+        case "library":
+            import_module("flows")
+            auth.login(request, User.objects.get(username=word))
+        case "token-password":
+            # An API that authenticates by a token has not loaded the session.
+            request.user = User.objects.get(username=word)
+            act(request, "password", "new")
         case "machine":
             import_module("flows").log_in_machine(request, User.objects.get(username=word))
         case "streamed":
@@ -344,6 +352,7 @@ async def serve_asynchronously(request, action, word):
 urlpatterns = [
     *([path("devices", import_module("views").devices)] if package and os.path.exists("views.py") else []),
     *([path("accounts/", include("allauth.urls"))] if has_allauth else []),
+    re_path(r"^(library)/(.*)$", serve, name="oidc_authentication_callback"),
     re_path(r"^([\w-]*)/?(.*)$", serve_asynchronously if is_asgi else serve),
 ]
 

@@ -61,6 +61,10 @@ def _password_ends_sessions(model: type) -> bool:
 def _end_after_new_password(user: str, auth_hash: str) -> None:
     """Spares the running request's login until the request ends, because its view may keep it valid."""
     context = current_context()
+    if context.is_request:
+        # An API that authenticates by a token may not have loaded the login in the request's cookie yet.
+        for session in context.sessions():
+            session.get(HASH_SESSION_KEY)
     sessions = [one for one in context.sessions() if one.login and one.login.up_to(user)]
     own = min(sessions, key=lambda one: one.get(HASH_SESSION_KEY) != auth_hash, default=None)
     get_logins().end_all(user, own.login if own is not None else None)

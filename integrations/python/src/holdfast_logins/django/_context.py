@@ -33,7 +33,7 @@ class Context:
         self._sessions[id(session)] = session
 
     def sessions(self) -> list[CheckedSession]:
-        """The sessions that have had a login, oldest first."""
+        """The sessions that are still in use, oldest first."""
         return [session for reference in self._sessions.valuerefs() if (session := reference()) is not None]
 
     def at_end(self, step: Callable[[], None]) -> None:

@@ -68,8 +68,8 @@ class CheckedSession(SessionBase):
         self._failure: Exception | None = None
         self._is_replacing_key = False
         self._record_users: dict[str, str] = {}
-        self._context = current_context()
         self.is_machine = False
+        current_context().add_session(self)
 
     def load(self) -> dict[str, Any]:
         # The request has already failed, and its error page gets no user.
@@ -88,7 +88,6 @@ class CheckedSession(SessionBase):
             self._failure = error
             raise
         self.login, self._auth_hash, self._ends_if_cleared = login, data.get(HASH_SESSION_KEY), True
-        self._context.add_session(self)
         return data
 
     def save(self, must_create: bool = False) -> None:
@@ -106,17 +105,17 @@ class CheckedSession(SessionBase):
 
     def delete(self, session_key: str | None = None) -> None:
         """An application that deletes a session ends its login, unless that goes on under another key."""
-        key = session_key or self.session_key
+        context, key = current_context(), session_key or self.session_key
         login = self._stored_login(key) if key and not self._is_replacing_key else None
         super().delete(session_key)
 
         def end() -> None:
-            others = [one for one in (self, *self._context.sessions()) if one.session_key not in (None, key)]
+            others = [one for one in (self, *context.sessions()) if one.session_key not in (None, key)]
             if login and not any(one.login and one.login.secrets & login.secrets for one in others):
                 get_logins().drop(login)
 
         if login and self.login and key == self.session_key:
-            self._context.at_end(end)  # The view may still save this session under a new key.
+            context.at_end(end)  # The view may still save this session under a new key.
         else:
             end()
 
@@ -185,7 +184,7 @@ class CheckedSession(SessionBase):
             return None
         login = Login.load(data.get(SESSION_FIELD), user) or Login.without_secret(user)
         # If this request has created the record, only its own `Login` knows that the check is no return.
-        login = next((one.login for one in self._context.sessions() if one.login == login), None) or login
+        login = next((one.login for one in current_context().sessions() if one.login == login), None) or login
         return login if get_logins().admit(login, keeps_expiry=not self._renews_when_loaded()) else None
 
     def _renews_when_loaded(self) -> bool:
@@ -217,7 +216,8 @@ class CheckedSession(SessionBase):
         if self.login is None and Login.load(self.get(SESSION_FIELD), user):
             return  # The data is a copy of another session's, and shares its record.
         if self.login is None or self.login.user != user:
-            authenticated_id, self._context.authenticated_id = self._context.authenticated_id, None
+            context = current_context()
+            authenticated_id, context.authenticated_id = context.authenticated_id, None
             self.start_login(None, is_authenticated=authenticated_id == self[SESSION_KEY])
         elif self._has_new_password():
             # If the record is gone, the next request is refused.
@@ -252,7 +252,7 @@ class CheckedSession(SessionBase):
             self[SESSION_FIELD] = login.dump()
         has_new_secret = login.secrets - (earlier.secrets if earlier else set())
         # A test that writes into `client.session` keeps the key in its client's cookie.
-        is_test_setup = not self._context.is_request and is_test_with_stand_in()
+        is_test_setup = not current_context().is_request and is_test_with_stand_in()
         if has_new_secret and self.session_key and self.session_key == self._key_in_cookie and not is_test_setup:
             self.cycle_key()
 
@@ -277,7 +277,6 @@ class CheckedSession(SessionBase):
             if earlier is None or earlier.claims[0].secret != login.claims[0].secret:
                 self._note_expiry()
             self.store_login(login)
-            self._context.add_session(self)
         except Exception as error:
             self._failure = error
             self.pop(SESSION_KEY, None)
