@@ -62,7 +62,7 @@ function variant(express: string, format: 'esm' | 'cjs', client?: (url: URL) => 
       workspace.origin === 'path' ? linkPackage(workspace, express, format) : installPackage(workspace),
     files: {
       'recipe.mjs': ['node-redis', 'express'],
-      'logins.mjs': ['express-logins'],
+      'logins.mjs': ['express-logins', 'express-authenticated'],
       'devices.mjs': ['express-devices'],
     },
     replacements,

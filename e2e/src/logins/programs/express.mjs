@@ -10,7 +10,7 @@ const REMEMBER_MS = 30 * 86_400_000;
 const require = createRequire(resolve('recipe.mjs'));
 const recipe = await import(resolve('recipe.mjs'));
 if (DISABLE_TOUCH) recipe.store.disableTouch = true;
-const { logins } = LOGINS_URL ? await import(resolve('logins.mjs')) : {};
+const { authenticated, logins } = LOGINS_URL ? await import(resolve('logins.mjs')) : {};
 const lastingId = (id) => (TENANT ? `${TENANT}:${id}` : id);
 
 if (process.argv[2] === 'transition') {
@@ -79,7 +79,7 @@ function userOf(req) {
 }
 
 /** The manual's line for a login that has checked its user's credentials. */
-const startAuthenticated = (req) => req.logins?.start({ isAuthenticated: true });
+const startAuthenticated = (req) => logins && promisify(authenticated)(req, req.res);
 const listed = (devices) => devices.map((one) => ({ ...one, createdMs: +one.createdAt, lastUsedMs: +one.lastUsedAt }));
 const endAll = (_req, id) => logins.endAll(lastingId(id));
 

@@ -31,10 +31,17 @@ export function sendThrough(redisClient: RedisClient): Send {
   return guarded((...words) => sendCommand.call(client, words));
 }
 
-/** Connects at the first command, and again at the first one after a failure, so that each request learns why it cannot. */
 export function sendTo(url: string): Send {
   if (!URL.canParse(url) || !/^rediss?:/.test(url))
     throw misconfigured('the URL must look like redis://:TOKEN@127.0.0.1:6379, or be memory://.');
+  // A connection's replies keep their order, so a user with very many records would delay everybody's checks.
+  const [forUsers, forRecords] = [connecting(url), connecting(url)];
+  return (...words) =>
+    (words[0] === 'SESSION.LIST' || words[0] === 'SESSION.DELUSER' ? forUsers : forRecords)(...words);
+}
+
+/** Connects at the first command, and again at the first one after a failure, so that each request learns why it cannot. */
+function connecting(url: string): Send {
   let connection: OwnConnection | undefined;
   return (...words) => {
     if (!connection?.isUsable) connection = new OwnConnection(url);

@@ -8,6 +8,7 @@ import { guardStore } from './guarded-store.ts';
 import { HeldResponse } from './held-response.ts';
 import { checkOptions, checkPositive, type LoginsOptions, userIdOf } from './options.ts';
 import { Records } from './records.ts';
+import type { RequestLogins } from './request-logins.ts';
 import { type Request, SessionLogins } from './session-logins.ts';
 import { defaultUser, hasAnyState } from './session-state.ts';
 import { standIn } from './stand-in.ts';
@@ -20,6 +21,8 @@ const usualUserFields = ['user', 'user_id', 'userID', 'userid', 'uid', 'username
 /** The middleware, with the calls that need no request. */
 export interface Logins {
   (req: IncomingMessage, res: ServerResponse, next: Next): void;
+  /** This middleware's `req.logins`. If a request passes several, as for customers and for staff, `req.logins` belongs to the last. */
+  of(req: IncomingMessage): RequestLogins;
   /** A user's devices, oldest first, as for an administrator's page. */
   devicesOf(user: UserId): Promise<Device[]>;
   /** Ends all of a user's logins, as after a password reset. Resolves to their number. */
@@ -47,7 +50,12 @@ export function expressLogins(options: LoginsOptions): Logins {
     log(
       "Holdfast logins: pass the sessions' store as the option store, or a new process can admit an ended login to a socket.",
     );
-  const calls: Pick<Logins, 'devicesOf' | 'endAll' | 'beginTransition'> = {
+  const calls: Pick<Logins, keyof Logins> = {
+    of(req) {
+      const logins = loginsOf(req, guard);
+      if (logins === undefined) throw misconfigured('of() needs a request that has passed this middleware.');
+      return logins;
+    },
     devicesOf: async (user) => records.list(userIdOf(user)),
     endAll: async (user) => records.endAll(userIdOf(user)),
     async beginTransition(users, lifetime, { tenant } = {}) {
@@ -63,9 +71,8 @@ export function expressLogins(options: LoginsOptions): Logins {
 function middlewareOf(guard: Guard): (req: Request, res: ServerResponse, next: Next) => void {
   let hasWarned = false;
   return (req, res, next) => {
-    const earlier = req.logins;
     // A router may be passed twice, which must not cost a second check.
-    if (earlier instanceof SessionLogins && earlier.uses(guard)) return next();
+    if (loginsOf(req, guard) !== undefined) return next();
     if (req.sessionStore === undefined) forbidSession(req);
     else {
       guardStore(req.sessionStore, guard);
@@ -82,6 +89,10 @@ function middlewareOf(guard: Guard): (req: Request, res: ServerResponse, next: N
     new HeldResponse(res, logins, forget, next).intercept();
     logins.admit().then(() => next(), next);
   };
+}
+
+function loginsOf({ logins }: Request, guard: Guard): SessionLogins | undefined {
+  return logins instanceof SessionLogins ? logins.of(guard) : undefined;
 }
 
 function checkTenant(tenant: string, { user }: LoginsOptions): void {

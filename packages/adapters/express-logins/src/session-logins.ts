@@ -39,6 +39,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   readonly #field: string;
   /** The session ID that somebody else may know. */
   readonly #loadedId: string | undefined;
+  /** Those of the guard that the request has passed before this one. */
+  readonly #earlier: SessionLogins | undefined;
   #state = anonymous;
   #rememberMs = 0;
   #isMachine = false;
@@ -55,14 +57,15 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     this.#options = guard.options;
     this.#field = guard.field;
     this.#loadedId = req.sessionID;
+    this.#earlier = req.logins instanceof SessionLogins ? req.logins : undefined;
   }
 
   get isConfirmed(): boolean {
     return Date.now() - this.#state.authenticatedMs < CONFIRMATION_MS;
   }
 
-  uses(guard: Guard): boolean {
-    return this.#guard === guard;
+  of(guard: Guard): SessionLogins | undefined {
+    return this.#guard === guard ? this : this.#earlier?.of(guard);
   }
 
   isLoggingIn(id: string): boolean {
@@ -112,7 +115,10 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   start({ isAuthenticated = false } = {}): Promise<void> {
     return this.#orDetach(async () => {
       const user = this.#user();
-      if (user === undefined) throw misconfigured('start() found no user in the session. Check the option user.');
+      if (user === undefined)
+        throw misconfigured(
+          'start() found no user in the session. Check the option user, or with several guards, call logins.of(req).start().',
+        );
       if (this.#hasEnded) throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
       // With this user's credentials, a login over another user's is no impersonation.
       if (isAuthenticated && this.#state.chain[0]?.user !== user) await this.#logOutFrom(0);

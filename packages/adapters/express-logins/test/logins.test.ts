@@ -139,6 +139,20 @@ describe('expressLogins', () => {
     assert.deepEqual(await browser('kinds'), ['device']);
   });
 
+  it('gives a request the calls of each of two guards', async () => {
+    const customers = expressLogins(memory);
+    const staff = expressLogins({ ...memory, prefix: 'staff:', user: (data) => Reflect.get(data, 'staffId') });
+    const logIn: RequestHandler = (req, _res, next) => {
+      if (req.path !== '/login/ann') return next();
+      Object.assign(req.session, { userId: 'ann' });
+      customers.of(req).start({ isAuthenticated: true }).then(next, next);
+    };
+    const browser = (await serve(sessions(), customers, staff, customers, logIn))();
+    assert.deepEqual([await browser('login/ann'), await browser('user'), await browser('kinds')], [null, 'ann', 401]);
+    assert.deepEqual([await customers.endAll('ann'), await staff.endAll('ann')], [1, 0]);
+    assert.throws(() => customers.of({} as never), /has passed this middleware/);
+  });
+
   it('keeps the response of a login whose handler also calls next', async () => {
     const early: RequestHandler = (req, res, next) => {
       if (req.path !== '/early') return next();
