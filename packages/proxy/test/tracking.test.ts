@@ -95,6 +95,34 @@ describe('client-side caching through a proxy', () => {
     });
   }
 
+  const record = (number: number): string => `own-record:login:d${String(number).padStart(31, '0')}`;
+  const limit = 'limit 1 prefix own-record:login:d';
+  const sessionWrites = [
+    [`session.create ${record(2)} bob v px 60000`, '+OK\r\n', record(2)],
+    [`session.create ${record(2)} bob v px 60000 ${limit}`, '+OK\r\n', record(0)],
+    [`session.rename ${record(0)} ${record(2)} bob`, ':1\r\n', record(0)],
+    [`session.check ${record(1)} bob`, ':1\r\n', record(0)],
+    [`session.check ${record(0)} bob px 90000`, ':1\r\n', record(0)],
+  ] as const;
+  for (const [write, reply, changed] of sessionWrites) {
+    it(`sends a client's own invalidation with the reply to ${write.replaceAll(/own-\S+ ?/g, '')}`, async () => {
+      const direct = cluster.direct();
+      await direct.del(record(0), record(1), record(2));
+      await direct.call('session.create', record(0), 'bob', 'v', 'px', 60_000);
+      await direct.call('session.create', record(1), 'bob', 'v', 'px', 60_000, ...limit.split(' '), 'pending');
+      const watcher = await track(proxy.port, 'bcast');
+      await direct.set('marker', 1);
+      await upTo('invalidate', watcher, '');
+      await until('the proxy has caught up', async () => (await upTo('+PONG', watcher, 'ping')) === '+PONG\r\n');
+      const wire = await track(proxy.port);
+      await upTo(':', wire, `strlen ${changed}`);
+      delayPolls(30);
+      await direct.set('other', 1);
+      const received = await upTo(reply, wire, write);
+      assert.ok(received.includes(invalidationOf(changed)) || received.includes(invalidationOfAll), received);
+    });
+  }
+
   it('invalidates nothing for a write that changes nothing, on which a lock would retry for ever', async () => {
     const watcher = await track(proxy.port, 'bcast');
     await cluster.direct().set('held', 1);

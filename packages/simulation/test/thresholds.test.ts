@@ -98,6 +98,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.loginNonDevicesMax': { workload: 'policies', nodes: 1 },
   'redis.loginEvictionsPerWrite': { workload: 'policies', nodes: 1 },
   'redis.loginLimitAttempts': { workload: 'policies', nodes: 1 },
+  'redis.loginRecordsPerReply': { workload: 'policies', nodes: 1 },
   'redis.trackedKeys': { workload: 'caching' },
   'redis.entryInvalidations': { workload: 'caching' },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'] },

@@ -99,7 +99,8 @@ export class ForwardingConnection implements RequestSink, ReplyTarget {
     const request = {
       identity: null,
       operationCode: operationCodes[query.type],
-      body: encodeQuery(query),
+      // A peer of an earlier release would close the connection at this field.
+      body: encodeQuery(query.type === 'touch-due' ? { ...query, user: undefined } : query),
       timeoutMs,
       scope: scopeOfQuery(query),
     };

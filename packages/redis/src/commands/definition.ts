@@ -71,6 +71,8 @@ export interface Database {
   readonly number: number;
   readonly cluster: ClusterAccess;
   readonly cursors: ScanCursors;
+  /** Says that the command may change keys, so that a caching client gets their invalidations with the reply. */
+  readonly noteWrite: () => void;
 }
 
 /** A command on keys that depends on something that the executing node may lack, such as the text of a script. */

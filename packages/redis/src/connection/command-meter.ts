@@ -14,6 +14,8 @@ export class MeteredCommand implements MeteredRequest {
   startedAtMs = Number.NaN;
   start: Mark | undefined;
   calls: readonly Call[] | undefined;
+  /** It may have changed keys that its `calls` do not name. */
+  hasUnnamedWrites = false;
   queuedBytes = 0;
   sentBytes = 0;
   outcome = 'ok';

@@ -2,7 +2,7 @@ import { type RequestService, writeCost } from '@holdfast/frontend';
 import type { Waiter } from '../blocking/waiter.ts';
 import type { Waiters } from '../blocking/waiters.ts';
 import { type BlockingPop, Call } from '../commands/call.ts';
-import type { Command, CommandGroup, ConnectionCommand, DatabaseCommand } from '../commands/definition.ts';
+import type { Command, CommandGroup, ConnectionCommand, Database, DatabaseCommand } from '../commands/definition.ts';
 import { idsOfKeys } from '../commands/key-positions.ts';
 import { commandOf, executableOf } from '../commands/table.ts';
 import { failWatch } from '../commands/transactions.ts';
@@ -17,6 +17,7 @@ import { TrackedUnit } from '../tracking/tracked-unit.ts';
 import { idOf } from '../values/ids.ts';
 import { Barrier } from './barrier.ts';
 import type { ClientSession } from './client-session.ts';
+import type { MeteredCommand } from './command-meter.ts';
 import { authorize, bringsPassword, NO_QUORUM, needsQuorum, refusalOf } from './refusal.ts';
 import type { ReplyQueue } from './reply-queue.ts';
 import { Responder } from './responder.ts';
@@ -276,13 +277,22 @@ export class CommandRouter {
 
   #runDatabaseCommand(command: DatabaseCommand, args: readonly Buffer[]): void {
     const { requester, database: number, server } = this.#session;
-    const database = { requester, number, cluster: server.cluster, cursors: server.shared.cursors };
+    const databaseFor = (metered: MeteredCommand): Database => ({
+      requester,
+      number,
+      cluster: server.cluster,
+      cursors: server.shared.cursors,
+      noteWrite() {
+        metered.hasUnnamedWrites = true;
+      },
+    });
     if (command.isShared !== true) {
-      this.#alone(async () => command.run(database, args), []);
+      this.#alone(async (metered) => command.run(databaseFor(metered), args), []);
       return;
     }
     const id = idOf(number, args[1] as Buffer);
-    const fill = this.#responder.open(this.#responder.meter.start([]));
+    const metered = this.#responder.meter.start([]);
+    const fill = this.#responder.open(metered);
     let sent: Reply | undefined;
     this.#replies.afterLast(() => this.#responder.restartWait(sent));
     const settle = (reply: Reply): void => {
@@ -290,7 +300,7 @@ export class CommandRouter {
       fill(reply);
     };
     this.#sessionQueue ??= new SessionQueue(this.#pipeline, this.#ports.wake);
-    this.#sessionQueue.add({ command, args, id, database, settle });
+    this.#sessionQueue.add({ command, args, id, database: databaseFor(metered), settle });
   }
 
   #runConnectionCommand(command: ConnectionCommand, args: readonly Buffer[]): void {
@@ -387,7 +397,7 @@ export class CommandRouter {
   }
 
   /** Runs a command after all earlier commands, and makes later commands wait for it. */
-  #alone(run: () => Promise<Reply>, calls?: Unit['calls']): void {
+  #alone(run: (command: MeteredCommand) => Promise<Reply>, calls?: Unit['calls']): void {
     this.#barrier.afterReplies(() => {
       this.#responder.await(run, calls, true);
       this.#barrier.afterReplies();

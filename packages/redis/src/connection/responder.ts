@@ -34,9 +34,10 @@ export class Responder {
   }
 
   /** Reserves the reply's position before `run` starts, so that the reply precedes the messages that the command causes. */
-  await(run: () => Promise<Reply>, calls?: Unit['calls'], isAlone = false): void {
-    const settle = this.open(this.meter.start(calls), isAlone);
-    run().then(settle, (error) => settle(replyErrorOf(error, false)));
+  await(run: (command: MeteredCommand) => Promise<Reply>, calls?: Unit['calls'], isAlone = false): void {
+    const command = this.meter.start(calls);
+    const settle = this.open(command, isAlone);
+    run(command).then(settle, (error) => settle(replyErrorOf(error, false)));
   }
 
   /** Reserves the position of the current command's reply, and returns the function that fills it. */
@@ -53,7 +54,12 @@ export class Responder {
       // HELLO replies in the version that it selects.
       if (isAlone) slot.version = this.#session.version;
       if (requester !== undefined)
-        slot.condition = tracker?.ownWrites.conditionFor(requester, command.stats?.name ?? '', command.calls ?? []);
+        slot.condition = tracker?.ownWrites.conditionFor(
+          requester,
+          command.stats?.name ?? '',
+          command.calls ?? [],
+          command.hasUnnamedWrites,
+        );
       this.#replies.settle(slot, reply, this.meter.replied(reply, command));
       if (!(reply instanceof OutcomeUnknown || reply instanceof LateWrite)) return;
       this.#discard();

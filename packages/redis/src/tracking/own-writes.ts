@@ -54,12 +54,17 @@ export class OwnWrites {
    * Call when a command or transaction has completed. Returns the condition for sending its reply, if it has one. That must
    * be tested after the earlier replies have been sent, because only then are their keys tracked.
    * @param name of the command
+   * @param hasUnnamedWrites like a flush, it may have changed keys that its calls do not name
    */
-  conditionFor(requester: Requester, name: string, calls: readonly Call[]): (() => boolean) | undefined {
+  conditionFor(
+    requester: Requester,
+    name: string,
+    calls: readonly Call[],
+    hasUnnamedWrites: boolean,
+  ): (() => boolean) | undefined {
     const [tracker, caches] = [this.#tracker, this.#caches];
     const writes = calls.filter(({ isRead }) => !isRead);
-    // Like a flush, a deletion by user names no keys.
-    const hasFlush = isFlush(name) || name === 'session.deluser' || writes.some(({ command }) => isFlush(command.name));
+    const hasFlush = isFlush(name) || hasUnnamedWrites || writes.some(({ command }) => isFlush(command.name));
     if (tracker.options.isNoLoop || (writes.length === 0 && !hasFlush)) return undefined;
     const hasUnnamedKeys = hasFlush || writes.some(namesScript);
     const position = ++this.#completed;

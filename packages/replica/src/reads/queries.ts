@@ -209,7 +209,7 @@ export class Queries {
     }
     if (query.type === 'touch-due') {
       const isDue = isTouchDue(record, query, nowMs);
-      if (!isDue) accesses.see(record, nowMs);
+      if (!isDue && (query.user ?? record.user) === record.user) accesses.see(record, nowMs);
       read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataWith(record, accesses.pending(record)) });
       return;
     }

@@ -148,6 +148,7 @@ function readsFrom(accesses: TableView | undefined, pacer: Pacer): ReadsOf {
 async function* lookUp(views: Views, ids: readonly string[], shards: number, query: Query, pacer: Pacer): Slices {
   const { filter, nowMs, after } = query;
   const positions = ids
+    .filter((id) => id.startsWith(filter.prefix ?? ''))
     .map((id) => ({ id, partition: shardOf(id, shards), key: utf8Copy(id) }))
     .filter((position) => after === undefined || comparePositions(position, after) > 0)
     .sort(comparePositions);

@@ -190,6 +190,7 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
     id: live(inputs),
     ttlMs: ttl(inputs),
     skipBelow: inputs.random.next(),
+    ...(inputs.option() && { user: inputs.user() }),
   }),
   'read-members': (inputs) => {
     const id = inputs.key((each) => inputs.session(each)?.tree !== undefined);

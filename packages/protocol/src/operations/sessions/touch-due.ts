@@ -1,4 +1,4 @@
-import { boolean, integerOrNull, number, request, response, text } from '../../bytes/parts.ts';
+import { boolean, integerOrNull, number, request, response, text, trailing } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
 import { checkId, checkTtl } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
@@ -14,6 +14,8 @@ export interface TouchDueQuery {
   readonly ttlMs: number | null;
   /** A fraction of the time to live, from 0 to 1. */
   readonly skipBelow: number;
+  /** The access is recorded only if the session has this user. Nodes older than 0.11.0 refuse it with VALIDATION. */
+  readonly user?: string | undefined;
 }
 export interface TouchDue {
   readonly isDue: boolean;
@@ -26,7 +28,12 @@ export const touchDue = query({
   access: 'write',
   keys: 'named',
   idsOf: ({ id }: TouchDueQuery) => [id],
-  request: request<TouchDueQuery>('touch-due', { id: text, ttlMs: integerOrNull, skipBelow: number }),
+  request: request<TouchDueQuery>('touch-due', {
+    id: text,
+    ttlMs: integerOrNull,
+    skipBelow: number,
+    user: trailing(text),
+  }),
   check({ id, ttlMs, skipBelow }) {
     checkId(id);
     checkTtl(ttlMs);

@@ -22,17 +22,30 @@ import {
   storeCommand,
   type UserLimit,
 } from '@holdfast/protocol';
+import { evictInBackground } from './background-evictions.ts';
 
 /** A user's pending and machine records under one prefix. One transaction can evict that many. */
 const nonDevicesMax = new Threshold('redis.loginNonDevicesMax', 100, [1, 3]);
 /** A transaction also stores the evicting record. */
 export const evictionsPerWrite = new Threshold('redis.loginEvictionsPerWrite', limits.txnOperationsMax - 1, [1, 2]);
+/** A command reads at most this many of a user's records before it replies. */
+const recordsPerReply = new Threshold('redis.loginRecordsPerReply', limits.sessionsPerUserMax, [2, 6]);
 /** An attempt fails only if another request has changed the user's records meanwhile. */
 const limitAttempts = new Threshold('redis.loginLimitAttempts', 32, [1, 4]);
 /** How many records' last accesses are read at once. */
 const LOOKUPS_AT_ONCE = 500;
 
 type Store = RequestOf<'store'>;
+
+type Read = typeof fewRecordsOf;
+
+interface Login {
+  readonly id: string;
+  readonly user: string;
+  readonly limit: UserLimit | null;
+  /** If such a record is a device by now, another request has applied its limit. */
+  readonly wasPending: boolean;
+}
 
 /** The record on whose behalf others are evicted. */
 interface Own {
@@ -48,24 +61,23 @@ export const stateOf = ({ id, metadata }: Pick<ListItem, 'id' | 'metadata'>) => 
 export function promote(requester: Requester, id: string, user: string, tags: readonly string[]): Promise<boolean> {
   const [sessions, prefix] = [pendingLimitIn(tags), loginKeyOf(id)?.kindPrefix ?? id];
   const limit = sessions === undefined ? null : ({ sessions, prefix, whenFull: 'drop-oldest' } as const);
-  return applyLimit(requester, id, user, limit, (own) => stateOf(own) === 'pending');
+  return applyLimit(requester, { id, user, limit, wasPending: true });
 }
 
-/**
- * Makes a record a device, and evicts the records that exceed the limit. Resolves to false if the record is gone.
- * @param isNeeded false if another request has done this meanwhile
- */
-export async function applyLimit(
-  requester: Requester,
-  id: string,
-  user: string,
-  limit: UserLimit | null,
-  isNeeded: (own: Own) => boolean = () => true,
-): Promise<boolean> {
+/** Makes a record a device, and evicts the records that exceed the limit. Resolves to false if the record is gone. */
+export async function applyLimit(requester: Requester, login: Login, read: Read = fewRecordsOf): Promise<boolean> {
+  const { id, user, limit, wasPending } = login;
+  const prefix = limit?.prefix ?? '';
   for (let failures = 0; !limitAttempts.isReachedBy(failures); ) {
     const own = await readOwn(requester, id, user);
-    if (own === undefined || !isNeeded(own)) return own !== undefined;
-    const ids = limit === null ? [] : await surplusOf(requester, own, limit);
+    if (own === undefined || (wasPending && stateOf(own) !== 'pending')) return own !== undefined;
+    const records = limit === null ? [] : await read(requester, user, prefix);
+    if (records === undefined) {
+      evictInBackground(requester, ['limit', user, prefix], (patient) => applyLimit(patient, login, allRecordsOf));
+      return true;
+    }
+    const counted = records.filter((other) => isCountedBy(own, other));
+    const ids = limit === null ? [] : await surplusAmong(requester, counted, limit);
     if (evictionsPerWrite.isExceededBy(ids.length)) {
       if (!(await evictInBatches(requester, own, ids))) failures += 1;
       continue;
@@ -82,8 +94,20 @@ export async function applyLimit(
  * Evicts the pending and machine records for which a new one leaves no room. Those with its label go first, so that a
  * script displaces its own logins, and not a browser's.
  */
-export async function boundNonDevices(requester: Requester, id: string, user: string): Promise<void> {
-  const records = await recordsOf(requester, user, loginKeyOf(id)?.kindPrefix ?? id);
+export async function boundNonDevices(
+  requester: Requester,
+  id: string,
+  user: string,
+  read: Read = fewRecordsOf,
+): Promise<void> {
+  const prefix = loginKeyOf(id)?.kindPrefix ?? id;
+  const records = await read(requester, user, prefix);
+  if (records === undefined) {
+    evictInBackground(requester, ['bound', user, prefix], (patient) =>
+      boundNonDevices(patient, id, user, allRecordsOf),
+    );
+    return;
+  }
   const { createdAt, tags } = records.find((record) => record.id === id)?.metadata ?? { createdAt: 0, tags: [] };
   const older = records.filter((other) => other.id !== id && stateOf(other) && other.metadata.createdAt <= createdAt);
   if (!nonDevicesMax.isReachedBy(older.length)) return;
@@ -98,31 +122,29 @@ export function surplusAmong(requester: Requester, counted: readonly ListItem[],
   return firstToEvict(requester, counted, counted.length + 1 - limit.sessions, (one) => stateOf(one) === 'pending');
 }
 
-/** @param countMax the list ends with the page that exceeds it */
-export async function recordsOf(
+/** Undefined if the user has too many records to read before a reply. */
+export async function fewRecordsOf(
   requester: Requester,
   user: string,
   prefix: string,
-  countMax = Number.POSITIVE_INFINITY,
-): Promise<ListItem[]> {
+): Promise<ListItem[] | undefined> {
   const records: ListItem[] = [];
-  const limit = Math.min(limits.listLimitMax, countMax + 1);
-  let cursor: string | null = null;
-  do {
-    const page: Answers['list'] = await requester.list({ user, prefix }, { limit, cursor });
-    records.push(...page.items);
-    cursor = page.cursor;
-  } while (cursor !== null && records.length <= countMax);
+  for await (const record of requester.listAll({ user, prefix }, { pageSize: recordsPerReply.value + 1 }))
+    if (recordsPerReply.isExceededBy(records.push(record))) return undefined;
   return records;
 }
 
-async function surplusOf(requester: Requester, own: Own, limit: UserLimit): Promise<string[]> {
-  const counted = (await recordsOf(requester, own.user, limit.prefix ?? '')).filter((other) => {
-    const state = stateOf(other);
-    if (other.id === own.id || state === 'machine') return false;
-    return state === undefined || other.metadata.createdAt <= own.metadata.createdAt;
-  });
-  return surplusAmong(requester, counted, limit);
+async function allRecordsOf(requester: Requester, user: string, prefix: string): Promise<ListItem[]> {
+  const records: ListItem[] = [];
+  for await (const record of requester.listAll({ user, prefix }, { pageSize: limits.listLimitMax }))
+    records.push(record);
+  return records;
+}
+
+function isCountedBy(own: Own, other: ListItem): boolean {
+  const state = stateOf(other);
+  if (other.id === own.id || state === 'machine') return false;
+  return state === undefined || other.metadata.createdAt <= own.metadata.createdAt;
 }
 
 /** The IDs of `count` records: those that go first, and then the least recently used. */

@@ -30,11 +30,12 @@ import {
   applyLimit,
   boundNonDevices,
   evictionsPerWrite,
+  fewRecordsOf,
   promote,
-  recordsOf,
   stateOf,
   surplusAmong,
 } from './login-limits.ts';
+import { readTouchDue } from './touch-due.ts';
 
 /** A check restarts the TTL once that moves the expiry by this share of the TTL, or by `slideMs`. */
 const SLIDE_SHARE = 0.01;
@@ -52,6 +53,7 @@ export async function create(database: Database, args: readonly Buffer[]): Promi
   const { requester } = database;
   const store = storeIn(database, args);
   const { id, user } = store;
+  database.noteWrite();
   for (let attempt = 1; ; attempt += 1) {
     try {
       await storeWithinLimit(requester, store, evictionAttempts.isReachedBy(attempt));
@@ -134,16 +136,14 @@ async function storeWithinLimit(requester: Requester, store: Store, isLastAttemp
   const userLimit = limit && ids ? ({ ...limit, whenFull } as const) : null;
   const deletions = ids?.length ? [{ type: 'delete', ids } as const] : [];
   await requester.execute({ type: 'txn', guards: [], thenDo: [...deletions, { ...store, userLimit }], elseDo: [] });
-  if (ids === undefined) await applyLimit(requester, id, user, limit).catch(failAfterCreation);
+  if (ids === undefined) await applyLimit(requester, { id, user, limit, wasPending: false }).catch(failAfterCreation);
 }
 
 /** Undefined if one transaction cannot apply the limit: it would count a machine's record, or there are too many records. */
 async function idsToEvict(requester: Requester, { id, user }: Store, limit: UserLimit): Promise<string[] | undefined> {
-  const records = await recordsOf(requester, user, limit.prefix ?? '', limits.sessionsPerUserMax);
-  const others = records.filter((record) => record.id !== id);
-  const isTooMany =
-    records.length > limits.sessionsPerUserMax || evictionsPerWrite.isExceededBy(others.length + 1 - limit.sessions);
-  if (isTooMany || others.some((record) => stateOf(record) === 'machine')) return undefined;
+  const others = (await fewRecordsOf(requester, user, limit.prefix ?? ''))?.filter((record) => record.id !== id);
+  if (others === undefined || others.some((record) => stateOf(record) === 'machine')) return undefined;
+  if (evictionsPerWrite.isExceededBy(others.length + 1 - limit.sessions)) return undefined;
   return surplusAmong(requester, others, limit);
 }
 
@@ -165,16 +165,17 @@ export async function check(database: Database, args: readonly Buffer[]): Promis
   const [ttlMs, keepsTtl] = [durationIn(options, 'PX') ?? null, options.has('KEEPTTL')];
   // The query counts the access only if no touch is due, and a live record's expiry never moves by its whole TTL.
   const skipBelow = keepsTtl ? 1 : SLIDE_SHARE;
-  const found = await requester
-    .request<{ isDue: boolean; metadata: SessionMetadata }>({ type: 'touch-due', id, ttlMs, skipBelow })
-    .catch((error: unknown) => (isRequestError(error) && error.code === 'NOT_FOUND' ? undefined : failAsRead(error)));
+  const found = await readTouchDue(requester, { type: 'touch-due', id, ttlMs, skipBelow, user }).catch(failAsRead);
   if (found?.metadata.user !== user) return 0;
   // If one of these writes fails, the login was valid when it was read, and the next check tries again.
   const { tags } = found.metadata;
   // A check with PX may come from the request that logged in, so it does not show that the login has come back.
-  if (ttlMs === null && loginStateOf(id, tags) === 'pending')
+  if (ttlMs === null && loginStateOf(id, tags) === 'pending') {
+    database.noteWrite();
     return Number((await promote(requester, id, user, tags).catch(ignoreFailure)) ?? true);
+  }
   if (keepsTtl || (!found.isDue && !slideMs.isReachedBy(slideOf(found.metadata)))) return 1;
+  if (ttlMs !== null) database.noteWrite();
   await requester.execute({ type: 'touch', id, ttlMs }).catch(() => {});
   return 1;
 }
@@ -192,6 +193,7 @@ export async function rename(database: Database, args: readonly Buffer[]): Promi
   if (id === newId) throw new ReplyError('ERR the new key is the same as the old one: use a new key');
   const found = await metadataOf(requester, id);
   if (found !== undefined && found.user !== user) return 0;
+  database.noteWrite();
   const moved = found && (await requester.regenerate(id, newId).catch(failIfTaken));
   // A library that sends the command again finds the record under its new key.
   return Number(moved !== undefined || (await metadataOf(requester, newId))?.user === user);

@@ -1,8 +1,11 @@
 /** The commands that tie existing keys to users, and list and delete a user's keys. */
+import type { Requester } from '@holdfast/frontend';
 import {
   type Answers,
   deviceIn,
+  filtersOfScope,
   isInScope,
+  type ListFilter,
   limits,
   loginStateOf,
   type RequestOf,
@@ -50,6 +53,7 @@ export async function replyIfUnchanged(database: Database, args: readonly Buffer
 export async function setUser(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const command = setUserIn(database, args);
   const { userLimit: limit } = command;
+  database.noteWrite();
   const { outcome } = await database.requester.execute<'set-user'>(command).catch(failWithHint);
   if (outcome !== 'rejected') return Number(outcome === 'set');
   const problem =
@@ -68,29 +72,41 @@ function scopeIn(options: ReadonlyMap<string, Buffer>, { requester, number: db }
   return { prefix, db };
 }
 
+/**
+ * Filters that together match the user's keys in the scope, without a scan of other prefixes. With a prefix, the second one
+ * matches the binary keys, whose IDs begin differently. No filter expresses database 0, so they may match more.
+ */
+function filtersOf(user: string, scope: Scope): ListFilter[] {
+  return filtersOfScope(scope).map(({ prefix }) => (prefix === undefined ? { user } : { user, prefix }));
+}
+
 export async function list(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const user = textIn(args[1], 'user');
   const options = optionsIn(args, 2, { PREFIX: 1, WITHVALUES: 0, WITHSTATE: 0 });
   const scope = scopeIn(options, database, 'session.list');
   const withData = options.has('WITHVALUES');
   const rows: Row[] = [];
-  let [cursor, valueBytes]: [string | null, number] = [null, 0];
-  do {
-    const page: Answers['list'] = await database.requester
-      .list({ user }, { limit: limits.listLimitMax, cursor, withData })
-      .catch(failAsRead);
-    for (const { id, data, metadata } of page.items) {
-      const key = isInScope(scope, id) ? keyOf(scope.db, id) : undefined;
-      if (key === undefined) continue;
-      const details = withData ? [data && bytesIn(data), deviceIn(metadata.tags)] : [];
-      if (options.has('WITHSTATE')) details.push(loginStateOf(id, metadata.tags));
-      rows.push([key, metadata.createdAt, metadata.lastAccessedAt, ...details.map(bulkOf)]);
-      valueBytes += data?.length ?? 0;
-    }
-    if (rows.length > LISTED_MAX) throw tooMany(`over ${LISTED_MAX} sessions`);
-    if (valueBytes > LISTED_VALUE_BYTES_MAX) throw tooMany(`over ${LISTED_VALUE_BYTES_MAX} bytes of values`);
-    cursor = page.cursor;
-  } while (cursor !== null);
+  let valueBytes = 0;
+  const listAt = async (filter: ListFilter): Promise<void> => {
+    let cursor: string | null = null;
+    do {
+      const page: Answers['list'] = await database.requester
+        .list(filter, { limit: limits.listLimitMax, cursor, withData })
+        .catch(failAsRead);
+      for (const { id, data, metadata } of page.items) {
+        const key = isInScope(scope, id) ? keyOf(scope.db, id) : undefined;
+        if (key === undefined) continue;
+        const details = withData ? [data && bytesIn(data), deviceIn(metadata.tags)] : [];
+        if (options.has('WITHSTATE')) details.push(loginStateOf(id, metadata.tags));
+        rows.push([key, metadata.createdAt, metadata.lastAccessedAt, ...details.map(bulkOf)]);
+        valueBytes += data?.length ?? 0;
+      }
+      if (rows.length > LISTED_MAX) throw tooMany(`over ${LISTED_MAX} sessions`);
+      if (valueBytes > LISTED_VALUE_BYTES_MAX) throw tooMany(`over ${LISTED_VALUE_BYTES_MAX} bytes of values`);
+      cursor = page.cursor;
+    } while (cursor !== null);
+  };
+  await Promise.all(filtersOf(user, scope).map(listAt));
   return rows.sort((left, right) => left[1] - right[1] || Buffer.compare(left[0], right[0]));
 }
 
@@ -110,9 +126,33 @@ export async function deleteUser(database: Database, args: readonly Buffer[]): P
   const kept = options.get('EXCEPT');
   const exceptId = kept === undefined ? null : idOf(number, kept);
   const command: RequestOf<'revoke-keys'> = { type: 'revoke-keys', user, ...scope, exceptId };
+  database.noteWrite();
   const { deleted, left }: Answers['revoke-keys'] = await requester.execute<'revoke-keys'>(command).catch(failWithHint);
   if (left === 0) return deleted;
-  // The user has more sessions than the index lists.
-  const except = (id: string): boolean => id === exceptId || !isInScope(scope, id);
-  return deleted + (await requester.deleteMatching({ user }, { except }).catch(failAfter(deleted)));
+  return deleted + (await deleteUnindexed(requester, user, scope, exceptId).catch(failAfter(deleted)));
+}
+
+/** Deletes the keys of a user who has more than the index lists. */
+async function deleteUnindexed(
+  requester: Requester,
+  user: string,
+  scope: Scope,
+  exceptId: string | null,
+): Promise<number> {
+  let deleted = 0;
+  const deleteAt = async (filter: ListFilter): Promise<void> => {
+    const isExact = exceptId === null && filter.prefix !== undefined;
+    const except = (id: string): boolean => id === exceptId || !isInScope(scope, id);
+    deleted += await requester.deleteMatching(filter, isExact ? {} : { except }).catch(failAfter(deleted));
+  };
+  const [text = { user }, binary] = filtersOf(user, scope);
+  const hasBinaryKeys = async (): Promise<boolean> =>
+    binary !== undefined && (await requester.list(binary, { limit: 1 }).catch(failAfter(deleted))).items.length > 0;
+  const hadBinaryKeys = await hasBinaryKeys();
+  await deleteAt(text);
+  if (binary === undefined || !(hadBinaryKeys || (await hasBinaryKeys()))) return deleted;
+  await deleteAt(binary);
+  // A binary key may have been renamed to a text meanwhile.
+  await deleteAt({ user });
+  return deleted;
 }
