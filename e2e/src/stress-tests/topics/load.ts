@@ -101,6 +101,14 @@ export const loadTests: StressTests = {
     size: 10,
     load: async () => (await import('../../costs/login-records.ts')).proveCheckCost,
   },
+  'large-user': {
+    does: "Lists and deletes the SIZE login records of one user, among 6.5 times as many keys, while another user's login is checked on the same connection. Compares that with 0.10.0, which it builds. Then logs the user in under a limit.",
+    passesIf:
+      'the checks wait less than a tenth as long as on 0.10.0, although only on another connection while a command handles all records; a deletion misses no renamed record; and the limit keeps the devices in use',
+    minutes: 4,
+    size: 100_000,
+    load: async () => (await import('../../login-records/large-user.ts')).proveLargeUser,
+  },
   'login-sizes': {
     does: 'Measures the memory and disk of a node with SIZE login records, and with their tombstones.',
     passesIf: 'all records are stored and deleted',
