@@ -27,6 +27,8 @@ const KEYS_PER_RECORD = 6.5;
 const STORES_PER_WRITE = 100;
 const TTL_MS = 86_400_000;
 const LIMIT = 5;
+/** The last turn counts, so that the servers are warm. */
+const TURNS = 3;
 
 const hashOf = (number: number): string => createHash('sha256').update(String(number)).digest('hex').slice(0, 31);
 const keyOf = (number: number): string => `${PREFIX}d${hashOf(number)}`;
@@ -85,17 +87,19 @@ async function listAndDelete({ step, records }: Run): Promise<void> {
   const lengthOf = (rows: unknown): number => (rows as unknown[]).length;
   const list = (prefix: string) => ['SESSION.LIST', USER, 'PREFIX', prefix, 'WITHVALUES'];
   const end = (prefix: string) => ['SESSION.DELUSER', USER, 'PREFIX', prefix];
-  assert.equal(lengthOf(await step('list in another application')(...list('blog:login:'))), 0);
-  assert.equal(await step('deletion in another application')(...end('blog:login:')), 0);
-  assert.equal(await step('deletion of one device')(...end(keyOf(records - 1))), 1);
-  assert.equal(lengthOf(await step('list of all records')(...list(PREFIX))), records - 1);
-  assert.equal(await step('deletion of all records')(...end(PREFIX)), records - 1);
+  for (let turn = 1; turn <= TURNS; turn += 1) {
+    assert.equal(lengthOf(await step('list in another application')(...list('blog:login:'))), 0);
+    assert.equal(await step('deletion in another application')(...end('blog:login:')), 0);
+    assert.equal(await step('deletion of one device')(...end(keyOf(records - turn))), 1);
+    assert.equal(lengthOf(await step('list of all records')(...list(PREFIX))), records - turn);
+  }
+  assert.equal(await step('deletion of all records')(...end(PREFIX)), records - TURNS);
 }
 
 /** A thief renames one record without a pause, while the user ends all devices but one. */
 async function deleteOthersWhileRenamed({ redis, other, records, step }: Run): Promise<void> {
   let renames = 0;
-  const stolenKey = (): string => keyOf(renames === 0 ? 1 : -2 - renames);
+  const stolenKey = (): string => keyOf(renames === 0 ? records - 1 : -2 - renames);
   const rename = async (): Promise<void> => {
     while ((await other.call('SESSION.RENAME', stolenKey(), keyOf(-3 - renames), USER)) === 1 && !isDeleted)
       renames += 1;
@@ -114,6 +118,7 @@ async function deleteOthersWhileRenamed({ redis, other, records, step }: Run): P
   });
   await renaming;
   assert.deepEqual([deleted, await keysOf(redis)], [records - 1, [keyOf(0)]]);
+  assert.ok(renames > 0, 'the record was never renamed');
   print(`a deletion with EXCEPT has found a record that was renamed ${renames} times`);
 }
 

@@ -103,11 +103,14 @@ describe('client-side caching through a proxy', () => {
     [`session.rename ${record(0)} ${record(2)} bob`, ':1\r\n', record(0)],
     [`session.check ${record(1)} bob`, ':1\r\n', record(0)],
     [`session.check ${record(0)} bob px 90000`, ':1\r\n', record(0)],
+    [`session.setuser own-session bob limit 1`, ':1\r\n', record(0)],
   ] as const;
   for (const [write, reply, changed] of sessionWrites) {
     it(`sends a client's own invalidation with the reply to ${write.replaceAll(/own-\S+ ?/g, '')}`, async () => {
       const direct = cluster.direct();
+      await cluster.root.execute({ type: 'set-policy', pattern: 'own-session', db: 0, stayDeletedMs: 1_000 });
       await direct.del(record(0), record(1), record(2));
+      await direct.set('own-session', 'login');
       await direct.call('session.create', record(0), 'bob', 'v', 'px', 60_000);
       await direct.call('session.create', record(1), 'bob', 'v', 'px', 60_000, ...limit.split(' '), 'pending');
       const watcher = await track(proxy.port, 'bcast');
