@@ -56,6 +56,21 @@ describe('expressLogins', () => {
     assert.deepEqual([await laptop('user'), await renderer('user'), (await rows()).length], [null, 'ann', 2]);
   });
 
+  it('evicts no device after a first factor, if the option user waits for the second', async () => {
+    const user = (data: object) => Reflect.get(data, 'hasSecondFactor') && Reflect.get(data, 'userId');
+    const secondFactor: RequestHandler = (req, _res, next) => {
+      if (req.path === '/second-factor') fields(req).hasSecondFactor = true;
+      next();
+    };
+    const open = await serve(sessions(), expressLogins({ ...memory, limit: 1, user }), secondFactor);
+    const [laptop, phone] = [open(), open()];
+    for (const route of ['login/ann', 'second-factor', 'user']) await laptop(route);
+    for (const route of ['login/ann', 'user']) await phone(route);
+    assert.deepEqual([await laptop('kinds'), await phone('kinds')], [['device'], 401]);
+    for (const route of ['second-factor', 'user']) await phone(route);
+    assert.deepEqual([await laptop('kinds'), await phone('kinds')], [401, ['device']]);
+  });
+
   it('fails a login whose limit cannot be found', async () => {
     const logins = expressLogins({ ...memory, limit: async () => 0 });
     const browser = (await serve(sessions(), logins))();
