@@ -31,6 +31,14 @@ export const loadTests: StressTests = {
     smoke: '--seconds 5 --rate 200 --sessions 2000',
     program: 'e2e/src/soak/main.ts',
   },
+  deletions: {
+    does: 'Deletes 8,000 login records by age and by user, while ten of them get new IDs without a pause and new users log in. Repeats that in database 0, and with EXCEPT, beside SIZE keys that the deletion must spare.',
+    passesIf: 'every deletion succeeds, leaves nothing that it matched, and deletes nothing else',
+    minutes: 6,
+    smoke: '1100',
+    size: 650_000,
+    program: 'e2e/src/deletions/main.ts',
+  },
   tombstones: {
     does: 'Sets and deletes SIZE distinct keys, also in scripts and transactions and with TTLs, on one node with 1 GiB (384 MiB below ten million keys). Then kills it, backs it up and merges. Prints memory and disk.',
     passesIf:
