@@ -48,6 +48,22 @@ export function spansRecovery(earlier: number, later: number): boolean {
   return later - earlier > RECOVERY_REVISION_GAP / 2;
 }
 
+/**
+ * The time of the cluster's latest restore, by the clock of its log. Every user's history lists the restores.
+ * @returns undefined if there was none, or if the cluster keeps no history
+ */
+export async function lastRestoreMsOf(client: BackupClient): Promise<number | undefined> {
+  try {
+    const query = { type: 'history', filter: { user: 'holdfast restore' }, limit: 100, cursor: null } as const;
+    const { history } = await client.execute<'history'>(query);
+    return history.items.find(({ cause }) => cause === 'restore')?.endedAt;
+  } catch (error) {
+    // Nodes from before the history refuse the query.
+    if (isRequestError(error) && ['VALIDATION', 'NOT_SUPPORTED'].includes(error.code)) return undefined;
+    throw error;
+  }
+}
+
 async function statusOf(
   client: BackupClient,
   fields: Pick<RestoreStatusQuery, 'backup' | 'withSalvage' | 'backupTimeMs'>,

@@ -16,7 +16,7 @@ import { type BackupLinks, bytesOf } from './backup-files.ts';
 import { type BackupClient, noProgress, type ProgressSink, type RestoreHost } from './ports.ts';
 import { type BackupLoss, type StateAtPoint, stateAt } from './replay-backup.ts';
 import { requireQuorum } from './require-quorum.ts';
-import { doubtOf, salvageRevisionOf, spansRecovery } from './restore-guards.ts';
+import { doubtOf, lastRestoreMsOf, salvageRevisionOf, spansRecovery } from './restore-guards.ts';
 import { type PointOptions, type RestorePoint, restorePoint } from './restore-point.ts';
 import { Registration } from './restore-registration.ts';
 import { restoreSessions, sweep } from './restore-sessions.ts';
@@ -249,6 +249,7 @@ async function upload(run: Run, state: StateAtPoint, position: BackupPosition): 
     warnOfLogouts?.(
       'the cluster was recovered since this backup: logouts that the recovery lost may be undone, and sessions that --drop-sessions deleted return',
     );
+  if (!isOtherCluster && !includeDeleted) await warnOfEarlierRestore(run, state, target?.wallOffsetMs ?? 0);
   if (resumeTtls) warnOfLogouts?.(resumedWarning(backupTimeMs));
   else if (!includeDeleted) warnOfUndoneLogouts(run, backupTimeMs, warnOfLogouts);
   const progress = progressOf('restore', state.sessions);
@@ -293,6 +294,24 @@ function wrongStartWarning({ restored, backupRevision }: RestoredBackup): string
     `${restored === 0 ? 'nothing was restored' : 'this chain continues past a start or an election'}. ` +
     `Sessions that had ended by the restore point, revision ${backupRevision}, do not return. If that point follows the start ` +
     "with wrong clocks, restore the chain from before that start with --to-revision and the revision in the leader's warning about the downtime"
+  );
+}
+
+/** A deletion leaves no tombstone for a session that a replacing restore has already removed. */
+async function warnOfEarlierRestore(
+  { client, options }: Run,
+  state: StateAtPoint,
+  wallOffsetMs: number,
+): Promise<void> {
+  const { warnOfLogouts = options.warn } = options;
+  const restoredMs = await lastRestoreMsOf(client).catch((error: unknown) => {
+    if (!isRequestError(error)) throw error;
+    warnOfLogouts?.(`could not check for an earlier restore (${error.code}): logouts after one may be undone`);
+  });
+  if (restoredMs === undefined || restoredMs <= state.logTimeMs) return;
+  warnOfLogouts?.(
+    `a restore at ${formatTime(restoredMs + wallOffsetMs)} followed this backup. If it used --replace, the sessions that it removed ` +
+      'return, even those of users who have been deleted since: repeat those logouts after this restore',
   );
 }
 

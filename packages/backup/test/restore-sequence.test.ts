@@ -74,6 +74,7 @@ describe('the steps of a restore', () => {
     if (request.type === 'time') return { logTimeMs: nowMs, wallOffsetMs: 0 };
     if (request.type === 'watch') return { next: { revision: target.machine.revision + revisionJump, order: 0 } };
     if (request.type === 'stats') return {};
+    if (request.type === 'history') return { history: { items: [] } };
     if (request.type === 'cleanup') return { removed: 0, isDone: true };
     if (request.type === 'restore-status') {
       const { restoreId, backup, withSalvage, backupTimeMs } = request as RestoreStatusQuery;

@@ -120,6 +120,7 @@ export class FakeIo implements Io {
         this.requests.push({ request, options: requestOptions });
         if (request.type === 'overview') return this.#overviewNow() as Answers[O];
         const response = this.respond(request) as Answers[O];
+        if (request.type === 'history') return { history: { items: [] }, ...response };
         return request.type === 'watch' ? { next: { revision: 1, order: 0 }, ...response } : response;
       },
       delete: async (ids: readonly string[], requestOptions?: RequestOptions) => {
