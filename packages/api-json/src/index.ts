@@ -1,6 +1,6 @@
 /** Parses and formats the JSON of the command line and the HTTP API. */
 export * from './documents.ts';
-export { hasTimes, inLogTime } from './filter-times.ts';
+export * from './filter-times.ts';
 export { describeCause, historyDocument } from './history-document.ts';
 export { membersDocument, readMembersDocument } from './members-document.ts';
 export * from './parse-units.ts';

@@ -54,7 +54,7 @@ export function parseTimeMs(text: string, what: string): number {
   if (/^\d{1,15}$/.test(text)) return Number(text);
   const iso = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d{1,9})?)?(Z|[+-]\d\d:\d\d)?)?$/.exec(text);
   const zoned = iso !== null && iso[1] !== undefined && iso[4] === undefined ? `${text}Z` : text;
-  const timeMs = iso !== null && isCalendarDay(text.slice(0, 10)) ? Date.parse(zoned) : Number.NaN;
+  const timeMs = iso !== null && isCalendarDay(text.slice(0, 10)) ? Date.parse(zoned.replace(' ', 'T')) : Number.NaN;
   if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
   throw invalid(`${what} ${text} is not a time`, 'write it as 2026-11-23T06:20:00Z, or as milliseconds since 1970');
 }

@@ -1,13 +1,25 @@
 /** The options with which `list`, `count` and `delete` select sessions. */
-import { hasTimes, inLogTime, locate, Selection } from '@holdfast/api-json';
+import {
+  type FilterTimes,
+  hasTimes,
+  inLogTime,
+  locate,
+  parseFilterTime,
+  Selection,
+  type TimeName,
+} from '@holdfast/api-json';
 import { DATABASES_MAX, isInOtherDatabase, type ListFilter } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import type { ClusterOptions } from './command.ts';
 import type { Io, SessionClient } from './io.ts';
-import { definedOf, durationOption, integerOption, sizeOption, timeOption } from './parse.ts';
+import { definedOf, durationOption, integerOption, sizeOption, usageError } from './parse.ts';
 import { type DatabaseOptions, databaseOption, idOf } from './session-ids.ts';
 
-export interface FilterOptions extends ClusterOptions, DatabaseOptions, Omit<ListFilter, `sizeBytes${string}`> {
+export interface FilterOptions
+  extends ClusterOptions,
+    DatabaseOptions,
+    FilterTimes,
+    Omit<ListFilter, `sizeBytes${string}` | TimeName> {
   readonly expiringIn?: number;
   readonly idleFor?: number;
   readonly minSize?: number;
@@ -17,9 +29,18 @@ export interface FilterOptions extends ClusterOptions, DatabaseOptions, Omit<Lis
 /** Advice must not delay a command for long. */
 export const ADVICE_TIMEOUT_MS = 2_000;
 
-/** @param adapt changes each option before it is added */
-export function withFilterOptions(command: Command, adapt = (option: Option): Option => option): Command {
-  const parsed = (flags: string, description: string, parserOf: (flag: string) => (value: string) => number) =>
+/** Rejects a repeated flag, whose last value would otherwise silently win. */
+function once(option: Option): Option {
+  const { parseArg, long } = option;
+  return option.argParser((value: string, previous: unknown) => {
+    if (previous !== undefined) throw usageError(`${long} is given twice`, 'run delete once for each value');
+    return parseArg === undefined ? value : parseArg(value, previous);
+  });
+}
+
+/** @param isDeletion also refuses a repeated flag, and a number that is no plausible time */
+export function withFilterOptions(command: Command, isDeletion = false): Command {
+  const parsed = (flags: string, description: string, parserOf: (flag: string) => (value: string) => unknown) =>
     new Option(flags, description).argParser(parserOf(flags.replace(/ .*/, '')));
   const duration = (flag: string) => durationOption(flag, 0);
   const times = Object.entries({ created: 'created', accessed: 'last accessed', expires: 'expiring' });
@@ -29,9 +50,14 @@ export function withFilterOptions(command: Command, adapt = (option: Option): Op
     databaseOption('in this Redis database'),
     new Option('--tag <tag>', 'with this tag'),
     ...times.flatMap(([name, what]) =>
-      ['before', 'after'].map((side) =>
-        parsed(`--${name}-${side} <time>`, `${what} ${side} this time (2026-11-23T06:20:00Z)`, timeOption),
-      ),
+      ['Before', 'After'].map((side) => {
+        const example = `2026-11-23T06:20:00Z${side === 'After' && name !== 'expires' ? ', or 5m for five minutes ago' : ''}`;
+        return parsed(
+          `--${name}-${side.toLowerCase()} <time>`,
+          `${what} ${side.toLowerCase()} this time (${example})`,
+          (flag) => (value) => parseFilterTime(value, `${name}${side}` as TimeName, flag, isDeletion),
+        );
+      }),
     ),
     parsed('--expiring-in <duration>', 'expiring within this time', duration),
     parsed('--idle-for <duration>', 'not accessed for this long', duration),
@@ -39,7 +65,7 @@ export function withFilterOptions(command: Command, adapt = (option: Option): Op
     parsed('--max-size <size>', 'maximum size in bytes', sizeOption),
     parsed('--shard <n>', 'in this shard', (flag) => integerOption(flag, 0, 65_535)),
   ];
-  for (const option of options) command.addOption(adapt(option));
+  for (const option of options) command.addOption(isDeletion ? once(option) : option);
   return command;
 }
 
@@ -51,13 +77,14 @@ export async function filterByCluster(io: Io, client: SessionClient, options: Fi
   if (options.expiringIn === undefined && options.idleFor === undefined && !hasTimes(options))
     return filterOf(options, 0);
   if (client.clusterNowMs() === undefined) await client.execute<'status'>({ type: 'status' });
-  return filterOf(inLogTime(options, client.wallOffsetMs()), client.clusterNowMs() ?? io.nowMs());
+  return filterOf(options, client.clusterNowMs() ?? io.nowMs(), client.wallOffsetMs());
 }
 
-export function filterOf(options: FilterOptions, nowMs: number): ListFilter {
+export function filterOf(given: FilterOptions, nowMs: number, wallOffsetMs = 0): ListFilter {
+  const options = inLogTime(given, wallOffsetMs, () => nowMs);
   const earliest = (...times: (number | undefined)[]): number | undefined => {
-    const given = times.filter((time) => time !== undefined);
-    return given.length === 0 ? undefined : Math.min(...given);
+    const defined = times.filter((time) => time !== undefined);
+    return defined.length === 0 ? undefined : Math.min(...defined);
   };
   const expiringBefore = options.expiringIn === undefined ? undefined : nowMs + options.expiringIn;
   const idleBefore = options.idleFor === undefined ? undefined : Math.max(0, nowMs - options.idleFor);

@@ -1,14 +1,14 @@
 /** Finds the reasons why a user may still be logged in after a deletion by user. */
 import { locate, Selection } from '@holdfast/api-json';
-import { isRequestError } from '@holdfast/protocol';
+import { isRequestError, type ListItem, loginKeyOf } from '@holdfast/protocol';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 import { definedOf } from './parse.ts';
+import { SessionGroups } from './policies/session-groups.ts';
 
 /** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
 const EXAMINED_MAX = 10_000;
 const SPELLINGS_NAMED_MAX = 5;
-export const loginRecord = /login:[dit][0-9a-f]{31}$/;
 const call = { timeoutMs: ADVICE_TIMEOUT_MS };
 
 interface UserDeletion {
@@ -17,42 +17,46 @@ interface UserDeletion {
   readonly db: number | undefined;
 }
 
-/** Call this before the deletion. Whether the user has sessions, and all are login records. */
-export async function usesLoginRecords(client: SessionClient, deletion: UserDeletion): Promise<boolean> {
+interface Sample {
+  readonly users: Set<string>;
+  readonly groups: SessionGroups;
+  readonly hasUserless: boolean;
+  /** Whether all keys with a user are login records. */
+  readonly hasOnlyRecords: boolean;
+  readonly isComplete: boolean;
+}
+
+/** Call this before the deletion. The first of the sessions that it will delete. */
+export async function sessionsBefore(client: SessionClient, deletion: UserDeletion): Promise<readonly ListItem[]> {
   const { user, prefix, db } = deletion;
   const request = { limit: 1_000, cursor: null, withData: false };
   const page = await new Selection(client, definedOf({ user, prefix }), db).list(request, call).catch(() => undefined);
-  return page !== undefined && page.items.length > 0 && page.items.every(({ id }) => loginRecord.test(id));
+  return page?.items ?? [];
 }
 
-/** @param hasRecords the result of `usesLoginRecords`. The other keys of such an application need no user. */
+/** @param before the result of `sessionsBefore` */
 export async function missedSessionWarnings(
   client: SessionClient,
   deletion: UserDeletion,
-  deleted: number,
-  hasRecords: boolean,
+  before: readonly ListItem[],
 ): Promise<string[]> {
   const warnings: string[] = [];
-  if (deleted === 0) {
-    warnings.push(
-      `no matching session of the user ${JSON.stringify(deletion.user)} was found. The name must match exactly, including letter case and white space, and it is usually the account's ID, not its login name`,
-    );
-  }
   try {
-    const { users, hasUserless, hasOnlyRecords, isComplete } = await examine(client, deletion);
+    const { users, groups, hasUserless, hasOnlyRecords, isComplete } = await examine(client, deletion);
     warnings.push(...(await otherSpellings(client, deletion, users)));
-    // After an earlier deletion, only the other users' sessions show that the application has login records.
-    if (deleted === 0 ? users.size > 0 && hasOnlyRecords : hasRecords) {
-      if (deletion.prefix === undefined && (hasUserless || !isComplete)) {
-        warnings.push(
-          'if an application without a login package shares this cluster, its logins that have no user were not deleted. To cover only one application, add its --db and --prefix',
-        );
-      }
+    if (isComplete && !hasUserless) return warnings;
+    for (const item of before) groups.add(item);
+    // If the user had no session, only the other users' sessions show how the application keeps its logins.
+    const mayHavePackage = before.length === 0 ? hasOnlyRecords : before.every(({ id }) => loginKeyOf(id));
+    const verdict = mayHavePackage ? await groups.judge(client, ADVICE_TIMEOUT_MS) : undefined;
+    if (verdict?.hasPackage) {
+      // The other keys of an application with a package need no user.
+      if (deletion.prefix === undefined) warnings.push(...verdict.withoutPackage.map(withoutPackageWarning));
     } else if (hasUserless) {
       warnings.push(
         'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/redis-users.md',
       );
-    } else if (!isComplete) {
+    } else {
       warnings.push(
         `the first ${EXAMINED_MAX} sessions all have a user, but the others were not examined. A login without a user would not have been deleted`,
       );
@@ -64,19 +68,26 @@ export async function missedSessionWarnings(
   return warnings;
 }
 
-async function examine(client: SessionClient, { prefix, db }: UserDeletion) {
-  const users = new Set<string>();
-  let [examined, hasUserless, hasOnlyRecords] = [0, false, true];
-  for await (const { id, metadata } of new Selection(client, definedOf({ prefix }), db).items(call)) {
-    if (++examined > EXAMINED_MAX) return { users, hasUserless, hasOnlyRecords, isComplete: false };
-    if (locate(id).db === null) continue;
-    if (metadata.user === null) hasUserless = true;
+function withoutPackageWarning(idPrefix: string): string {
+  const { db, key } = locate(idPrefix);
+  return `keys in database ${db} that begin with ${JSON.stringify(key)} look like the sessions of an application without a login package. They have no user, and were not deleted. To cover only one application, add its --db and --prefix`;
+}
+
+async function examine(client: SessionClient, { prefix, db }: UserDeletion): Promise<Sample> {
+  const sample = { users: new Set<string>(), groups: new SessionGroups(), hasUserless: false, hasOnlyRecords: true };
+  let examined = 0;
+  for await (const item of new Selection(client, definedOf({ prefix }), db).items(call)) {
+    if (++examined > EXAMINED_MAX) return { ...sample, isComplete: false };
+    if (locate(item.id).db === null) continue;
+    const { user } = item.metadata;
+    sample.groups.add(item);
+    if (user === null) sample.hasUserless = true;
     else {
-      users.add(metadata.user);
-      hasOnlyRecords &&= loginRecord.test(id);
+      sample.users.add(user);
+      sample.hasOnlyRecords &&= loginKeyOf(item.id) !== undefined;
     }
   }
-  return { users, hasUserless, hasOnlyRecords, isComplete: true };
+  return { ...sample, isComplete: true };
 }
 
 /** Looks up the likely spellings, and those among the examined users. */

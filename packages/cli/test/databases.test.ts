@@ -217,8 +217,8 @@ describe('session commands in Redis databases', () => {
       for (const user of ['1', '2']) await logIn(5, `shop:login:d${user.repeat(31)}`, user);
       await connections[5].set('shop:session:1', 1);
       assert.equal((await run('delete --user 1 --db 5 --prefix shop:')).stderr, '');
-      assert.match((await run('delete --user 1 --db 5 --prefix shop:')).stderr, /^warning: no matching session.*\n$/);
-      assert.match((await run('delete --user 2')).stderr, /^warning: if an application without a login package.*\n$/);
+      assert.match((await run('delete --user 1 --db 5 --prefix shop:')).stderr, /^warning: .*already logged out.*\n$/);
+      assert.equal((await run('delete --user 2')).stderr, '');
     });
 
     it('names other spellings of the user as text, whatever its count', async () => {

@@ -63,10 +63,23 @@ describe('conditional HTTP requests', () => {
       '?prefix=s&tag=',
       '?usr=a',
       '?createdAfter=',
-      '?createdAfter=1790000000',
+      ...['1790000000', '20270105', '2027', '202701050529', '179000000000'].map((time) => `?createdAfter=${time}`),
+      ...['20270103052901', '03012027052901', '17989553411234', '6m'].map((time) => `?createdBefore=${time}`),
+      '?createdBefore=2099-01-01T00:00:00+01:00',
     ]) {
       assert.ok((await http.send(`DELETE /v1/sessions${rest}`)).status >= 400, rest);
     }
     assert.equal((await http.send(`GET ${path}`)).status, 200);
+  });
+
+  it('deletes by a time that means "always", or by a duration', async () => {
+    for (const condition of [
+      ...['0', '1', '1970-01-01', '5m'].map((time) => `createdAfter=${time}`),
+      ...['9999999999999', '253402300799999', '9999-12-31', '2500-06-01'].map((time) => `createdBefore=${time}`),
+    ]) {
+      await http.send(`PUT ${path}`, {});
+      assert.equal((await http.send(`DELETE /v1/sessions?${condition}`)).status, 200, condition);
+      assert.equal((await http.send(`GET ${path}`)).status, 404, condition);
+    }
   });
 });

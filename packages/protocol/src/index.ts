@@ -28,6 +28,7 @@ export * from './keys/glob-elements.ts';
 export * from './keys/key-ids.ts';
 export * from './keys/key-pattern.ts';
 export * from './keys/login-records.ts';
+export * from './keys/login-signs.ts';
 export * from './limits/limits.ts';
 export * from './load-shedder.ts';
 export * from './machine-versions.ts';
@@ -84,6 +85,7 @@ export { type EventFilter, type EventPage, eventTypes, type SessionEvent } from 
 export type { AccessCommand } from './operations/shared/access-body.ts';
 export { type Access, type AccessRow, AccessRows } from './operations/shared/access-rows.ts';
 export * from './operations/shared/backup-status.ts';
+export * from './operations/shared/deletion-times.ts';
 export * from './operations/shared/event-cursor.ts';
 export { type FieldChanges, type FieldValue, fitsOneCommand } from './operations/shared/field-changes.ts';
 export * from './operations/shared/housekeeping.ts';

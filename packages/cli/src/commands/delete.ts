@@ -1,8 +1,9 @@
 /** `delete ID...`, or `delete` with the conditions of `count`: removes sessions. */
 import { Selection } from '@holdfast/api-json';
-import { checkCommand, checkQuery, type ListFilter, limits } from '@holdfast/protocol';
-import type { Command, Option } from 'commander';
+import { checkCommand, checkQuery, type ListFilter, limits, mistakenTime } from '@holdfast/protocol';
+import type { Command } from 'commander';
 import { audited, type WriteOptions, warnAfterResult, withClient, writeCommand, writeOptions } from '../command.ts';
+import { explainEmptyDeletion } from '../empty-deletion.ts';
 import {
   type FilterOptions,
   filterByCluster,
@@ -11,15 +12,15 @@ import {
   withFilterOptions,
 } from '../filter-options.ts';
 import type { Io } from '../io.ts';
-import { missedSessionWarnings, usesLoginRecords } from '../missed-sessions.ts';
+import { missedSessionWarnings, sessionsBefore } from '../missed-sessions.ts';
 import type { Output } from '../output.ts';
 import { usageError } from '../parse.ts';
 import { idOf } from '../session-ids.ts';
 
 type DeleteOptions = WriteOptions & FilterOptions;
 
-/** A smaller number is a year, a date without dashes or a time in seconds. */
-const TIME_MS_MIN = 1e10;
+/** The names of the conditions other than the user, the prefix and the database. */
+const furtherCondition = /^(tag|shard|expiringIn|idleFor)$|(Before|After|Size)$/;
 
 export function deleteCommand(io: Io): Command {
   const command = writeCommand(io, 'delete')
@@ -27,7 +28,7 @@ export function deleteCommand(io: Io): Command {
       `Deletes sessions by id, or those that meet all conditions, which count takes too. With --user, it logs a user out everywhere. Accepts up to ${limits.idsPerCommandMax} ids and deletes them atomically unless their data exceeds 4 MiB. Ids that do not exist are ignored.`,
     )
     .argument('[id...]', 'session ids');
-  return withFilterOptions(command, once).action(async (ids: readonly string[], options: DeleteOptions) => {
+  return withFilterOptions(command, true).action(async (ids: readonly string[], options: DeleteOptions) => {
     const filter = filterOf(options, 0);
     if (ids.length > 0 === Object.keys(filter).length > 0) {
       throw usageError(
@@ -37,15 +38,6 @@ export function deleteCommand(io: Io): Command {
     }
     if (ids.length > 0) await deleteIds(io, ids, audited(options));
     else await deleteMany(io, filter, audited(options));
-  });
-}
-
-/** Rejects a repeated flag, whose last value would otherwise silently win. */
-function once(option: Option): Option {
-  const { parseArg, long } = option;
-  return option.argParser((value: string, previous: unknown) => {
-    if (previous !== undefined) throw usageError(`${long} is given twice`, 'run delete once for each value');
-    return parseArg === undefined ? value : parseArg(value, previous);
   });
 }
 
@@ -75,11 +67,8 @@ function checkConditions(filter: ListFilter, options: DeleteOptions): void {
     );
   }
   for (const [name, value] of Object.entries(options)) {
-    if (!/(Before|After)$/.test(name) || value === 0 || value >= TIME_MS_MIN) continue;
-    throw usageError(
-      `the time ${value} counts as milliseconds since 1970, so it would match every session or none`,
-      'write it as 2026-11-23T06:20:00Z',
-    );
+    // A program may mean "always" by 1, but a person has left out a unit.
+    if (/(Before|After)$/.test(name) && value === 1) throw mistakenTime('1', flagOf(name));
   }
   checkQuery({ type: 'count', filter });
 }
@@ -91,7 +80,7 @@ async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Pr
   await withClient(io, options, async (client, output) => {
     const filter = await filterByCluster(io, client, options);
     const byUser = user === undefined ? undefined : { user, prefix, db };
-    const hasRecords = byUser !== undefined && (await usesLoginRecords(client, byUser));
+    const before = byUser === undefined ? [] : await sessionsBefore(client, byUser);
     let steps = 0;
     const onProgress = (deleted: number) => {
       steps += 1;
@@ -100,10 +89,20 @@ async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Pr
     };
     const deleted = await new Selection(client, filter, db).delete({ onProgress });
     print(output, deleted, '');
-    const warnings = await otherDatabaseWarnings(client, filter, options);
-    if (byUser !== undefined) warnings.push(...(await missedSessionWarnings(client, byUser, deleted, hasRecords)));
+    const otherFlags = Object.keys(options)
+      .filter((name) => furtherCondition.test(name))
+      .map(flagOf);
+    const warnings =
+      deleted === 0
+        ? [await explainEmptyDeletion({ client, filter, db, otherFlags })]
+        : await otherDatabaseWarnings(client, filter, options);
+    if (byUser !== undefined) warnings.push(...(await missedSessionWarnings(client, byUser, before)));
     warnAfterResult(io, options, warnings);
   });
+}
+
+function flagOf(name: string): string {
+  return `--${name.replace(/[A-Z]/g, (capital) => `-${capital.toLowerCase()}`)}`;
 }
 
 function print(output: Output, deleted: number, ofHowMany: string): void {

@@ -1,7 +1,7 @@
 /** The commands `list` and `count`. */
 
 import { itemDocument, locate, Selection, toJson } from '@holdfast/api-json';
-import { checkQuery, decodeStored, type ListItem, limits, loginStateOf } from '@holdfast/protocol';
+import { checkQuery, decodeStored, isUnusedTransition, type ListItem, limits, loginStateOf } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
 import {
@@ -96,10 +96,10 @@ export function countCommand(io: Io): Command {
 async function countUsers(selection: Selection): Promise<Record<'count' | 'users' | 'withoutUser', number>> {
   const users = new Set<string>();
   let [count, withoutUser] = [0, 0];
-  for await (const { metadata } of selection.items()) {
+  for await (const { id, metadata } of selection.items()) {
     count += 1;
     if (metadata.user === null) withoutUser += 1;
-    else users.add(metadata.user);
+    else if (!isUnusedTransition(id, metadata.createdAt, metadata.lastAccessedAt)) users.add(metadata.user);
   }
   return { count, users: users.size, withoutUser };
 }

@@ -9,10 +9,10 @@ import {
   type ListFilter,
   type ListItem,
   limits,
+  loginKeyOf,
   type PolicyKeys,
 } from '@holdfast/protocol';
 import type { SessionClient } from '../io.ts';
-import { loginRecord } from '../missed-sessions.ts';
 
 /** Up to this many keys with the pattern's prefix are all read. Of more, whole shards are read until there are as many. */
 const SAMPLE_KEYS = 10_000;
@@ -148,7 +148,7 @@ class Sample {
     counts.examined += 1;
     if (ttlMs !== null && ttlMs <= SHORT_TTL_MS) counts.shortTtls += 1;
     if (expiresAt === null) counts.withoutTtl += 1;
-    if (user !== null && !loginRecord.test(id)) counts.withUser += 1;
+    if (user !== null && loginKeyOf(id) === undefined) counts.withUser += 1;
     const key = keyOf(this.#db, id)?.toString() ?? '';
     const found = lockWord.exec(key);
     if (found === null) return;

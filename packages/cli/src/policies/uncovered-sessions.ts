@@ -1,4 +1,4 @@
-/** Looks through a sample of the cluster's keys for sessions that no policy covers. */
+/** Looks through a sample of the cluster's keys for sessions that neither a policy nor a login package covers. */
 import {
   DATABASES_MAX,
   databaseOf,
@@ -7,8 +7,10 @@ import {
   KeyPattern,
   type PolicyKeys,
   prefixOf,
+  sessionsPrefixOf,
 } from '@holdfast/protocol';
 import type { SessionClient } from '../io.ts';
+import { SessionGroups, type SessionGroupsVerdict } from './session-groups.ts';
 import { type PolicySuggestion, PolicySuggestions } from './suggestions.ts';
 
 const DATABASE_KEYS = 1_000;
@@ -23,6 +25,8 @@ export async function suggestPolicies(
 ): Promise<PolicySuggestion[]> {
   const covered = policies.map(({ pattern, db }) => new KeyPattern(pattern, db));
   const suggestions = new PolicySuggestions();
+  const groups = new SessionGroups();
+  const uncovered: string[] = [];
   const endMs = nowMs() + DURATION_MS_MAX;
   const list = (prefix: string, limit: number, withData = false) => {
     const query = { type: 'list', filter: { prefix }, limit, cursor: null, withData } as const;
@@ -32,10 +36,13 @@ export async function suggestPolicies(
   const sample = async (prefix: string, limit: number): Promise<boolean> => {
     if (nowMs() >= endMs) return true;
     const { items, cursor } = await list(prefix, limit);
-    for (const { id } of items) {
+    for (const item of items) {
+      const { id } = item;
       const db = databaseOf(id);
-      if (!Number.isNaN(db) && !covered.some((keys) => keys.matches(id)))
-        suggestions.add(db, id.slice(prefixOf(db).length));
+      groups.add(item);
+      if (Number.isNaN(db) || covered.some((keys) => keys.matches(id))) continue;
+      uncovered.push(id);
+      suggestions.add(db, id.slice(prefixOf(db).length));
     }
     return cursor === null;
   };
@@ -47,7 +54,8 @@ export async function suggestPolicies(
         for (const prefix of suggestions.sessionPrefixes) await sample(prefixOf(db) + prefix, PREFIX_KEYS);
       }
     }
-    const found = suggestions.list();
+    if (suggestions.list().length === 0) return [];
+    const found = suggestionsFor(uncovered, await groups.judge(client, DURATION_MS_MAX));
     const express = found.find(({ framework, db }) => framework === 'Express' && db === 0);
     if (express === undefined) return found;
     // Holdfast's own Node.js stores use the same keys, and need no policy. They store objects instead of strings.
@@ -58,4 +66,19 @@ export async function suggestPolicies(
     if (isRequestError(error)) return [];
     throw error;
   }
+}
+
+/** Omits the sessions of applications with a login package, except Spring's, which needs a policy too. */
+function suggestionsFor(
+  ids: readonly string[],
+  { hasPackage, withoutPackage }: SessionGroupsVerdict,
+): PolicySuggestion[] {
+  const suggestions = new PolicySuggestions();
+  for (const id of ids) {
+    const [db, prefix] = [databaseOf(id), sessionsPrefixOf(id)];
+    const key = id.slice(prefixOf(db).length);
+    const isProtected = hasPackage && prefix !== undefined && !withoutPackage.includes(prefix);
+    if (!isProtected || key.startsWith('spring:session:')) suggestions.add(db, key);
+  }
+  return suggestions.list();
 }

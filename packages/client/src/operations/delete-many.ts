@@ -1,6 +1,7 @@
 /** Deletions that are too large for one command. */
 import {
   type Answers,
+  checkClusterTime,
   checkQuery,
   type DeletionReportQuery,
   type FailureCode,
@@ -75,9 +76,7 @@ function checkDeletionFilter(filter: ListFilter): void {
     if (value === undefined) {
       throw invalid(`the condition ${name} is undefined`, 'set a value, or omit the condition');
     }
-    if (/(After|Before)$/.test(name) && value >= 1e9 && value < 1e10) {
-      throw invalid(`${name} is ${value}, which looks like seconds`, 'use milliseconds since 1970');
-    }
+    if (/(After|Before)$/.test(name)) checkClusterTime(value, name);
   }
 }
 

@@ -28,7 +28,7 @@ import type { ClientDefinition } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
 import { Resources } from '../resources/resources.ts';
 import { Admission } from './admission.ts';
-import { type AttachedMember, detached } from './attached-member.ts';
+import { type AttachedMember, detached, starting } from './attached-member.ts';
 import { AuditLog } from './audit-log.ts';
 import { FairQueue } from './fair-queue.ts';
 import { IdentityPools } from './identity-pool.ts';
@@ -115,6 +115,15 @@ export class RequestService {
 
   get isForwarding(): boolean {
     return this.#member.failover.isForwarding;
+  }
+
+  /**
+   * The current time by the clock that timestamps Raft entries.
+   * @throws {RequestError} NOT_READY
+   */
+  clusterNowMs(): number {
+    if (this.#member === detached) throw new RequestError(starting);
+    return this.#member.birthTimeMs();
   }
 
   /** @throws {RequestError} VALIDATION if a cache would evict a login record with this ID */

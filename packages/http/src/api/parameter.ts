@@ -1,6 +1,6 @@
 /** Parsers and schemas for query parameters. */
 
-import { parseTimeMs } from '@holdfast/api-json';
+import { type FilterTime, parseFilterTime, type TimeName } from '@holdfast/api-json';
 import { excerpt, invalid } from '@holdfast/protocol';
 import type { Schema } from '../openapi/schema.ts';
 
@@ -31,7 +31,13 @@ export const flag = once({ type: 'boolean' }, (given, name) => {
   if (given === 'false') return false;
   throw invalid(`invalid value for ${name}: ${excerpt(given)}`, 'specify true or false');
 });
-export const time = once({ type: 'string', format: 'date-time' }, (given, name) => parseTimeMs(given, name));
+
+/** A condition of a filter, such as `createdBefore`. */
+export function filterTime(isDeletion: boolean): Parameter<FilterTime> {
+  return once({ type: 'string', format: 'date-time' }, (given, name) =>
+    parseFilterTime(given, name as TimeName, name, isDeletion),
+  );
+}
 
 export function choice<T extends string>(...choices: readonly T[]): Parameter<T> {
   return once({ type: 'string', enum: choices }, (given, name) => {

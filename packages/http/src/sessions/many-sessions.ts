@@ -1,6 +1,6 @@
 /** API operations on several or all sessions. */
 
-import { inLogTime, itemDocument, Selection, toJson, txnDocument } from '@holdfast/api-json';
+import { type FilterTime, inLogTime, itemDocument, Selection, toJson, txnDocument } from '@holdfast/api-json';
 import type { Requester } from '@holdfast/frontend';
 import {
   checkQuery,
@@ -15,7 +15,7 @@ import {
 } from '@holdfast/protocol';
 import { fields, transaction } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
-import { flag, integer, type Parameter, text, time, type Values } from '../api/parameter.ts';
+import { filterTime, flag, integer, type Parameter, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from './session-response.ts';
 
@@ -29,28 +29,31 @@ const databases: Parameter<number | 'all'> = {
     throw invalid(`invalid value for ${name}: ${excerpt(value)}`, `specify 0 to ${DATABASES_MAX - 1}, or all`);
   },
 };
-const filter = {
-  prefix: text,
-  user: text,
-  tag: text,
-  shard: integer,
-  sizeBytesMin: integer,
-  sizeBytesMax: integer,
-  createdBefore: time,
-  createdAfter: time,
-  accessedBefore: time,
-  accessedAfter: time,
-  expiresBefore: time,
-  expiresAfter: time,
-  db: databases,
-} satisfies Record<keyof ListFilter | 'db', unknown>;
+const filterWith = (time: Parameter<FilterTime>) =>
+  ({
+    prefix: text,
+    user: text,
+    tag: text,
+    shard: integer,
+    sizeBytesMin: integer,
+    sizeBytesMax: integer,
+    createdBefore: time,
+    createdAfter: time,
+    accessedBefore: time,
+    accessedAfter: time,
+    expiresBefore: time,
+    expiresAfter: time,
+    db: databases,
+  }) satisfies Record<keyof ListFilter | 'db', unknown>;
+const filter = filterWith(filterTime(false));
 
-function selectionOf(requester: Requester, { db, ...given }: Values<typeof filter>): Selection {
+function selectionOf(requester: Requester, { db, ...written }: Values<typeof filter>): Selection {
+  const given = inLogTime(written, wallOffsetOf(requester), () => requester.service.clusterNowMs());
   checkQuery({ type: 'count', filter: given });
   // A key prefix alone is searched in each database, but a scoped token may search only its own.
   const isInEach = db === 'all' && given.user === undefined && given.prefix && !isInOtherDatabase(given.prefix);
   const searched = isInEach ? (requester.principal.scope?.db ?? db) : db;
-  return new Selection(requester, inLogTime(given, wallOffsetOf(requester)), searched);
+  return new Selection(requester, given, searched);
 }
 
 export const manySessions: readonly Operation[] = [
@@ -85,7 +88,7 @@ export const manySessions: readonly Operation[] = [
     method: 'DELETE',
     path: PATH,
     summary: 'Deletes the sessions that match all filters; use `user` alone to log a user out everywhere',
-    query: filter,
+    query: filterWith(filterTime(true)),
     responses: { 'application/json': 'Deleted' },
     async run({ requester, query, options }) {
       if (Object.keys(query).every((name) => name === 'db') || query.prefix === '') {

@@ -1,0 +1,102 @@
+/** Finds out why a deletion by conditions has deleted nothing. */
+import { locate, Selection } from '@holdfast/api-json';
+import { formatTime } from '@holdfast/base';
+import { DATABASES_MAX, isRequestError, type ListFilter, type ListItem } from '@holdfast/protocol';
+import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
+import type { SessionClient } from './io.ts';
+import { definedOf } from './parse.ts';
+
+const NOTHING = 'nothing was deleted';
+const call = { timeoutMs: ADVICE_TIMEOUT_MS };
+
+interface Deletion {
+  readonly client: SessionClient;
+  readonly filter: ListFilter;
+  readonly db: number | undefined;
+  /** The given flags other than `--user`, `--prefix` and `--db`. */
+  readonly otherFlags: readonly string[];
+}
+
+/** Returns a warning with the likeliest cause. A cause that cannot be checked is skipped. */
+export async function explainEmptyDeletion(deletion: Deletion): Promise<string> {
+  const { user } = deletion.filter;
+  // The causes of an ordinary, repeated deletion come before the scope, whose check leaves a refusal in the audit log.
+  const causes =
+    user === undefined
+      ? [pattern, otherConditions, tokenScope, otherDatabases]
+      : [pattern, otherDatabases, otherConditions, earlierLogout, tokenScope];
+  for (const cause of causes) {
+    const found = await cause(deletion).catch((error: unknown) => {
+      if (!isRequestError(error)) throw error;
+    });
+    if (found) return `${NOTHING}: ${found}`;
+  }
+  if (user === undefined) return `${NOTHING}: no key meets these conditions. Check them with holdfast list`;
+  return `no matching session of the user ${JSON.stringify(user)} was found. The name must match exactly, including letter case and white space, and it is usually the account's ID, not its login name`;
+}
+
+async function pattern({ filter }: Deletion): Promise<string | undefined> {
+  const { key } = locate(filter.prefix ?? '');
+  const at = key.search(/[*?]|\[.*\]/);
+  if (at < 0) return undefined;
+  const remedy =
+    at === 0 ? 'Specify the text with which the keys begin' : `Try --prefix ${JSON.stringify(key.slice(0, at))}`;
+  return `--prefix is not a pattern, so its ${key[at]} matches only itself. ${remedy}`;
+}
+
+async function otherConditions({ client, filter, db, otherFlags }: Deletion): Promise<string | undefined> {
+  const { user, prefix } = filter;
+  if (otherFlags.length === 0 || (user ?? prefix) === undefined) return undefined;
+  if ((await firstOf(new Selection(client, definedOf({ user, prefix }), db), 1)).length === 0) return undefined;
+  const which = user === undefined ? 'there are keys with this prefix' : 'this user has sessions';
+  const zone = otherFlags.some((flag) => /-(before|after)$/.test(flag)) ? '. A time without a zone is UTC' : '';
+  return `${which}, but none meets ${otherFlags.join(' and ')}${zone}`;
+}
+
+async function otherDatabases({ client, filter, db }: Deletion): Promise<string | undefined> {
+  if (db === undefined && filter.prefix === undefined) return undefined;
+  const anywhere = { ...filter, ...(filter.prefix !== undefined && { prefix: locate(filter.prefix).key }) };
+  const searched = db ?? locate(filter.prefix ?? '').db;
+  // One query finds a user's sessions in all databases, within the scope of any token.
+  const databases = filter.user === undefined ? Array.from({ length: DATABASES_MAX }, (_, at) => at) : ['all' as const];
+  const pages = await Promise.all(
+    databases
+      .filter((each) => each !== searched)
+      .map((each) => firstOf(new Selection(client, anywhere, each), each === 'all' ? 1_000 : 1).catch(() => [])),
+  );
+  const found = new Set(pages.flat().flatMap(({ id }) => locate(id).db ?? []));
+  const what = filter.user === undefined ? 'keys' : 'sessions of this user';
+  const hints = [...found]
+    .filter((each) => each !== searched)
+    .map(
+      (each) =>
+        `database ${each} has ${what}${filter.prefix ? ' with this prefix' : ''}: ${db === undefined ? 'add' : 'use'} --db ${each}`,
+    );
+  return hints.length === 0 ? undefined : `this covered only database ${searched}, but ${hints.join('; ')}`;
+}
+
+async function earlierLogout({ client, filter: { user = '', prefix }, db }: Deletion): Promise<string | undefined> {
+  const within = prefix === undefined ? { db } : { db: db ?? locate(prefix).db ?? 0, prefix: locate(prefix).key };
+  const { items } = await client.endedSessions(user, { ...within, ...call });
+  const last = items.find(({ cause }) => cause !== 'restore');
+  const time = last && formatTime(last.endedAt + client.wallOffsetMs());
+  return time && `the user ${JSON.stringify(user)} is already logged out, and the last session ended at ${time}`;
+}
+
+/** A node names a token's scope only when it refuses a request. */
+async function tokenScope({ client }: Deletion): Promise<string | undefined> {
+  try {
+    await client.execute<'list-quotas'>({ type: 'list-quotas' }, call);
+    return undefined;
+  } catch (error) {
+    if (!isRequestError(error) || error.failure.code !== 'FORBIDDEN') throw error;
+    const scope = /outside the scope of token \S+ \((.*)\)$/s.exec(error.failure.problem)?.[1];
+    return (
+      scope && `the token covers only ${scope}, where nothing meets these conditions. Check them, or use another token`
+    );
+  }
+}
+
+async function firstOf(selection: Selection, limit: number): Promise<readonly ListItem[]> {
+  return (await selection.list({ limit, cursor: null, withData: false }, call)).items;
+}

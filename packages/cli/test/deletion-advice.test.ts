@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { sleep, until } from '../../../test-kit/src/waiting.ts';
+import { connectedIo } from './properties/commands.ts';
+
+const hex = (length: number): string => randomBytes(length).toString('hex').slice(0, length);
+
+describe('what an operator is told about deletions', () => {
+  const refusals: string[] = [];
+  const server = useRedisNode({
+    token: randomBytes(32),
+    log: (_level, message, fields) => void (fields?.audit === 'refusal' && refusals.push(message)),
+  });
+  const directory = useTemporaryDirectory();
+  const [first, fifth] = [server.connect(), server.connect({ db: 5 })];
+  const run = (line: string) =>
+    Object.assign(connectedIo(), { nowMs: Date.now }).run([...line.split(' '), '--node', server.node.address]);
+  async function succeed(line: string): Promise<{ stdout: string; stderr: string }> {
+    const { exitCode, stdout, stderr } = await run(line);
+    assert.equal(exitCode, 0, stderr);
+    return { stdout, stderr };
+  }
+  async function warningsOf(line: string, deleted = 0): Promise<string> {
+    const { stdout, stderr } = await succeed(line);
+    assert.equal(stdout, `${deleted}\n`);
+    return stderr;
+  }
+  async function logIn(user: string, kind = 'd'): Promise<string> {
+    const key = `shop:login:${kind}${hex(31)}`;
+    await fifth.call('SESSION.CREATE', key, user, '{}', 'PX', 600_000);
+    return key;
+  }
+  async function tokenFlag(scope: string): Promise<string> {
+    const file = join(directory, hex(8));
+    writeFileSync(file, (await succeed(`token create t${hex(8)} --role app ${scope}`)).stdout, { mode: 0o600 });
+    return `--token-file ${file}`;
+  }
+  const tips = async (): Promise<string[]> =>
+    JSON.parse((await run('doctor --json')).stdout).suggestions.map(
+      ({ framework }: { framework: string }) => framework,
+    );
+
+  beforeEach(() => first.flushall());
+
+  describe('a deletion that finds nothing', () => {
+    it('says that a prefix is not a pattern', async () => {
+      await logIn('pat');
+      for (const conditions of ['--db 5', '--db 5 --user pat', '--db 5 --created-after 0']) {
+        const warnings = await warningsOf(`delete --prefix shop:* ${conditions}`);
+        assert.match(warnings, /^warning: nothing was deleted: --prefix is not a pattern.*--prefix "shop:"\n$/);
+      }
+      assert.match(await warningsOf('delete --prefix * --db 5'), /is not a pattern/);
+    });
+
+    it('names the database that has matches', async () => {
+      await logIn('42');
+      await first.set('blog:1', 1);
+      for (const conditions of ['--user 42 --db 4', '--user 42 --db 0', '--prefix shop: --db 4', '--prefix shop:']) {
+        const warnings = await warningsOf(`delete ${conditions}`);
+        assert.match(warnings, /database 5 has .*--db 5\n/, conditions);
+        assert.doesNotMatch(warnings, /must match exactly/);
+      }
+      assert.match(await warningsOf('delete --prefix blog: --db 5'), /database 0 has .*--db 0\n$/);
+    });
+
+    it("names the token's scope", async () => {
+      await logIn('sam');
+      const flag = await tokenFlag('--db 2');
+      for (const conditions of ['--user sam --db 0', '--user sam', '--tag web']) {
+        const warnings = await warningsOf(`delete ${conditions} ${flag}`);
+        assert.match(warnings, /^warning: nothing was deleted.*the token covers only database 2/, conditions);
+      }
+    });
+
+    it('names the conditions that no key with the prefix meets, and causes no refusal', async () => {
+      await logIn('42');
+      const flag = await tokenFlag('--db 5 --prefix shop:');
+      refusals.length = 0;
+      const warnings = await warningsOf(`delete --db 5 --prefix shop:login: --created-before 2020-01-01 ${flag}`);
+      assert.match(warnings, /^warning: nothing was deleted: .* none meets --created-before.*UTC\n$/);
+      assert.deepEqual(refusals, []);
+    });
+
+    it('says so without a likely cause, also in JSON', async () => {
+      assert.match(await warningsOf('delete --tag web'), /^warning: nothing was deleted/);
+      const { stdout, stderr } = await succeed('delete --prefix none: --json');
+      assert.deepEqual([stdout, JSON.parse(stderr).warnings.length], ['{"deleted":0}\n', 1]);
+    });
+
+    it('tells a user who is logged out from a misspelled one', async () => {
+      await logIn('lou');
+      assert.equal(await warningsOf('delete --user lou', 1), '');
+      assert.match(await warningsOf('delete --user lou'), /^warning: .*"lou" is already logged out.*\n$/);
+      assert.match(await warningsOf('delete --user louis'), /must match exactly/);
+    });
+  });
+
+  describe('an application with a login package', () => {
+    const express = (fields: object) => first.set(`sess:${hex(32)}`, JSON.stringify({ cookie: {}, ...fields }));
+    const django = (value: string) => fifth.set(`:1:django.contrib.sessions.cache${hex(32)}`, value);
+    const loggedIn = { passport: { user: 1 }, 'holdfast:shop:': {} };
+
+    for (const [name, fill] of Object.entries({
+      'with logins and visitors': () => Promise.all([express(loggedIn), express({}), first.set(`page:${hex(40)}`, 1)]),
+      'with only visitors, or encrypted sessions': () => express({}),
+      'with more keys than a deletion examines': async () => {
+        await express(loggedIn);
+        await first.mset(Array.from({ length: 10_100 }, (_, at) => [`page:${at}`, 1]).flat());
+      },
+    })) {
+      it(`causes no warning ${name}`, async () => {
+        await Promise.all([logIn('1'), fill()]);
+        assert.deepEqual(await tips(), []);
+        assert.equal(await warningsOf('delete --user 1', 1), '');
+      });
+    }
+
+    it('causes no warning of sessions without a user once its last record is gone', async () => {
+      await express(loggedIn);
+      assert.deepEqual(await tips(), []);
+      assert.doesNotMatch(await warningsOf('delete --user 1'), /no user/);
+    });
+
+    for (const [name, fill] of Object.entries({
+      'beside its own sessions': () => Promise.all([express(loggedIn), django('unreadable')]),
+      'if its own sessions are elsewhere': () => django('_auth_user_id'),
+    })) {
+      it(`does not hide one without a package ${name}`, async () => {
+        await Promise.all([logIn('1'), logIn('2'), fill()]);
+        assert.deepEqual(await tips(), ['Django']);
+        const warnings = await warningsOf('delete --user 1', 1);
+        assert.match(warnings, /^warning: keys in database 5 .* application without a login package.*\n$/);
+        assert.doesNotMatch(warnings, /[0-9a-f]{16}/);
+        assert.equal(await warningsOf('delete --user 2 --db 5 --prefix shop:', 1), '');
+      });
+    }
+  });
+
+  it('counts a transition record as a user only once it has been used', async () => {
+    const [used = ''] = await Promise.all([logIn('1', 't'), logIn('2', 't'), logIn('3')]);
+    const users = async (flags = '') => (await succeed(`count --distinct-users${flags}`)).stdout;
+    assert.equal(await users(), '1\n');
+    assert.equal(await users(' --accessed-after 5m'), '1\n');
+    await sleep(5);
+    await fifth.call('SESSION.CHECK', used, '1');
+    await until('the access is listed', async () => (await users()) === '2\n');
+  });
+
+  describe('a time', () => {
+    beforeEach(() => first.set('shop:a', 1));
+
+    it('that is mistyped deletes nothing, and the error has the date that it would mean', async () => {
+      for (const [condition, meaning] of [
+        ['--created-before 20270103052901', '2612-'],
+        ['--created-after 202701050529', '1976-'],
+        ['--accessed-before 03012027052901', '2065-'],
+        ['--expires-after 1', '1970-'],
+      ]) {
+        const { exitCode, stderr } = await run(`delete --prefix shop: ${condition}`);
+        assert.deepEqual([exitCode, stderr.includes(`which is ${meaning}`)], [2, true], stderr);
+      }
+      assert.equal((await run('delete --prefix shop: --created-before 6m')).exitCode, 2);
+      assert.equal(await first.dbsize(), 1);
+    });
+
+    it('may mean "always"', async () => {
+      for (const condition of ['--created-after 0', '--created-before 99999999999999', '--created-before 9999-12-31']) {
+        await first.set('shop:a', 1);
+        assert.equal(await warningsOf(`delete --prefix shop: ${condition}`, 1), '');
+      }
+    });
+
+    it('may be a duration that has passed since', async () => {
+      await sleep(20);
+      assert.equal((await succeed('count --accessed-after 10ms')).stdout, '0\n');
+      assert.equal((await succeed('count --accessed-after 5m')).stdout, '1\n');
+      assert.equal(await warningsOf('delete --prefix shop: --created-after 1h', 1), '');
+    });
+  });
+
+  it('warns that a restore may undo logouts from after an earlier restore', async () => {
+    const backup = join(directory, 'backup');
+    await logIn('early');
+    await succeed(`backup create ${backup}`);
+    const { revision } = await server.node.client().store('mark', 1);
+    await logIn('late');
+    await succeed(`backup create ${backup} --incremental`);
+    const warning = /a restore at .* followed this backup.*logouts/;
+    assert.doesNotMatch((await succeed(`restore ${backup} --replace --yes --to-revision ${revision}`)).stderr, warning);
+    await succeed('delete --user late');
+    assert.match((await succeed(`restore ${backup} --merge`)).stderr, warning);
+  });
+});
