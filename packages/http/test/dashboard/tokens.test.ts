@@ -18,9 +18,10 @@ describeInBrowser('the dashboard, with an access token', function (browser) {
     return page;
   }
 
-  async function createToken(role: 'monitor' | 'read'): Promise<string> {
-    const token = formatToken(role, randomBytes(32));
-    const settings = { name: role, role, prefix: null, db: null, validMs: null };
+  async function createToken(role: 'monitor' | 'read', prefix: string | null = null): Promise<string> {
+    const name = `${role}${prefix ?? ''}`;
+    const token = formatToken(name, randomBytes(32));
+    const settings = { name, role, prefix, db: null, validMs: null };
     await server.node.client().execute({ type: 'create-token', ...settings, ...verifierOf(Buffer.from(token)) });
     return token;
   }
@@ -33,7 +34,8 @@ describeInBrowser('the dashboard, with an access token', function (browser) {
       await page.goto(`http://${server.address}/#/${address}`);
       await page.getByRole('heading', { name: new RegExp(`^(${address.split(/[?/]/)[0]}|s1)$`, 'i') }).waitFor();
       await page.getByText('Your token cannot see sessions').waitFor();
-      await page.getByRole('button', { name: 'Copy: holdfast token create support --role read' }).waitFor();
+      await page.getByText(/can log in as any user/).waitFor();
+      await page.getByRole('button', { name: 'Copy: holdfast token create on-call --role read' }).waitFor();
       assert.equal(await page.getByRole('search').count(), 0);
       assert.doesNotMatch(await page.getByRole('main').innerText(), /local copy|No events yet/);
     }
@@ -46,6 +48,24 @@ describeInBrowser('the dashboard, with an access token', function (browser) {
     await page.getByRole('button', { name: 'Delete this session' }).click();
     await page.locator('dialog').getByRole('button', { name: 'Delete' }).click();
     await page.getByText('use a token with the role app').waitFor();
+  });
+
+  it('shows a token with a scope its sessions, without an alarm, and stops asking for the rest', async () => {
+    await using page = await logIn(server.address, await createToken('read', 's'));
+    await page.getByRole('link', { name: 's1' }).waitFor();
+    await page.clock.install();
+    await page.reload();
+    await page.getByText(/Your token has a scope/).waitFor();
+    const refused: string[] = [];
+    page.on('request', (request) => void (/cluster|slowlog/.test(request.url()) && refused.push(request.url())));
+    for (const address of ['', 'slowlog', 'backups', 'events', 'sessions']) {
+      await page.goto(`http://${server.address}/#/${address}`);
+      await page.clock.runFor(5_000);
+      await page.getByRole('heading', { level: 1, name: address === 'events' ? 'Events' : 'Sessions' }).waitFor();
+    }
+    assert.deepEqual(refused, []);
+    assert.deepEqual(await page.getByRole('navigation').getByRole('link').allInnerTexts(), ['Sessions', 'Events']);
+    assert.deepEqual([await page.locator('.verdict').count(), await page.title()], [0, 'Sessions · Holdfast']);
   });
 
   it('is a page that says why, while the node cannot verify the token', async () => {

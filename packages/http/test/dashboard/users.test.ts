@@ -183,9 +183,50 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await search({ User: 'ann' });
     await click('Log out everywhere');
     await confirm('Log out');
-    await page.getByText(/^1 session deleted\. If an application without a login package/).waitFor();
-    await see(/^0 sessions/);
-    await see('If an application without a login package');
+    await page.getByText(/^User .ann. is logged out/).waitFor();
+    await see(/^This user is logged out/);
+    assert.doesNotMatch(await page.getByRole('main').innerText(), /login package|must match exactly/);
+
+    await connections[5].set(`session:${secret()}`, 1);
+    await page.goto(`http://${server.node.http}/#/sessions?user=bob`);
+    await see('an application without a login package');
+    await page.goto(`http://${server.node.http}/#/sessions?user=nobody`);
+    await see('The name must match exactly');
+  });
+
+  it('count a transition record only once it has been used, and the users of the last five minutes', async () => {
+    for (const user of ['ann', 'bob']) await client.store(`shop:login:t${secret()}`, '{}', { user });
+    await client.store(`shop:login:d${secret()}`, '{}', { user: 'cy' });
+    await search({ 'ID prefix': 'shop:' });
+    await see('1 user logged in');
+    await see('1 active in the last five minutes');
+  });
+
+  it('say that a prefix is not a pattern', async () => {
+    await search({ 'ID prefix': 'sess:*' });
+    await see(/A prefix is not a pattern/);
+  });
+
+  it('delete by the time that an address means, or refuse it', async () => {
+    await connections[0].set('old:1', 1);
+    const open = async (time: string) => {
+      await page.goto(`http://${server.node.http}/#/sessions?db=0&createdBefore=${time}`);
+      await page.reload();
+    };
+    for (const time of ['03/01/2099', '2099-02-31T00:00', 'Jan%205%202099']) {
+      await open(time);
+      await see('is not a time');
+    }
+    await open('20990103052901');
+    await click('Delete all matching');
+    await confirm('Delete');
+    await page.getByText(/counts as milliseconds since 1970, which is 2635/).waitFor();
+    assert.equal(await connections[0].dbsize(), 1);
+    await open('2099-01-03');
+    await click('Delete all matching');
+    await page.locator('dialog').getByText('2099-01-02T15:00:00.000Z').waitFor();
+    await confirm('Delete');
+    await see('No matching sessions.');
   });
 
   it('fold pending and machine logins by agent and address, and end all that a row stands for', async () => {

@@ -27,6 +27,10 @@ const links = [
   ['events', 'Events'],
 ] as const;
 
+/** The pages that a token with a scope may see. */
+const scopedPages: readonly string[] = ['sessions', 'events'];
+const SCOPE_NOTE = 'Your token has a scope, so you see only the sessions within it, and not the cluster’s health.';
+
 const feed = new ClusterFeed();
 let address = readAddress();
 let page = pageOf(address);
@@ -44,17 +48,30 @@ function pageOf({ name, id, query, isIncomplete }: Address): Page {
   return name === 'events' ? eventsPage(query) : overviewPage;
 }
 
+/** Replaces an address that the token may not see. */
+function allowedAddress(): Address {
+  if (feed.isScoped && !scopedPages.includes(readAddress().name)) history.replaceState({}, '', '#/sessions');
+  return readAddress();
+}
+
+function navigate(): void {
+  page.leave?.();
+  address = allowedAddress();
+  page = pageOf(address);
+}
+
 function draw(): void {
+  if (feed.isScoped && !scopedPages.includes(address.name)) navigate();
   const isOverview = page === overviewPage;
   const { level, title } = bannerOf(feed);
-  document.title = `${level === 'good' ? '' : `${title} · `}${page.title} · Holdfast`;
-  tabIcon(level);
+  document.title = `${level === 'good' || feed.isScoped ? '' : `${title} · `}${page.title} · Holdfast`;
+  tabIcon(feed.isScoped ? 'unknown' : level);
   show(document.getElementById('page') as HTMLElement, [
     header(),
     vnode(
       'main',
       { 'data-old': feed.isOld && feed.overview !== undefined },
-      verdict(feed, isOverview),
+      feed.isScoped ? vnode('p', { class: 'below' }, SCOPE_NOTE) : verdict(feed, isOverview),
       ...page.draw(feed),
     ),
   ]);
@@ -72,9 +89,9 @@ function header(): Child {
     vnode(
       'nav',
       { 'aria-label': 'Pages' },
-      ...links.map(([name, label]) =>
-        vnode('a', { href: `#/${name}`, 'aria-current': name === current && 'page' }, label),
-      ),
+      ...links
+        .filter(([name]) => !feed.isScoped || scopedPages.includes(name))
+        .map(([name, label]) => vnode('a', { href: `#/${name}`, 'aria-current': name === current && 'page' }, label)),
     ),
     overview !== undefined &&
       vnode('span', { class: 'told' }, `reported by ${overview.toldBy}${isOld ? ` ${duration(ageMs)} ago` : ''}`),
@@ -82,9 +99,7 @@ function header(): Child {
 }
 
 addEventListener('popstate', () => {
-  page.leave?.();
-  address = readAddress();
-  page = pageOf(address);
+  navigate();
   draw();
   // Move keyboard and screen reader users to the top of the new page.
   scrollTo(0, 0);

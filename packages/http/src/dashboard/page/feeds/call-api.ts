@@ -15,12 +15,15 @@ export class ApiError extends Error {
   readonly hint: string;
   /** Whether the token has the role `monitor`, which may not see sessions. */
   readonly needsReadRole: boolean;
+  /** Whether a valid token was refused, because of its role or its scope. */
+  readonly isOfToken: boolean;
 
   constructor({ code, message, hint, role }: NonNullable<ErrorDocument['error']>) {
     super(message);
     this.code = code;
     this.hint = hint ?? '';
     this.needsReadRole = code === 'FORBIDDEN' && role === 'monitor';
+    this.isOfToken = code === 'FORBIDDEN' && role !== undefined;
   }
 }
 

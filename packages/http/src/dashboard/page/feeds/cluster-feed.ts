@@ -17,6 +17,11 @@ export class ClusterFeed {
   refusal: ApiError | undefined;
   #updatedAtMs = 0;
 
+  /** Every role may see the overview, so a token that is refused has a scope. */
+  get isScoped(): boolean {
+    return this.refusal?.isOfToken === true;
+  }
+
   get ageMs(): number {
     return performance.now() - this.#updatedAtMs;
   }
@@ -30,9 +35,9 @@ export class ClusterFeed {
     return this.overview === undefined ? Date.now() : this.overview.atMs + this.ageMs;
   }
 
-  /** Keeps the overview up to date for as long as the page is open. */
-  async follow(): Promise<never> {
-    for (;;) {
+  /** Keeps the overview up to date for as long as the page is open, unless the token may not see it. */
+  async follow(): Promise<void> {
+    while (!this.isScoped) {
       const turn = new AbortController();
       const end = () => turn.abort();
       document.addEventListener('visibilitychange', end, { once: true });
@@ -48,7 +53,7 @@ export class ClusterFeed {
         if (!turn.signal.aborted) this.refusal = apiErrorOf(error);
       }
       redraw();
-      await pause(document.hidden ? HIDDEN_EVERY_MS : AGAIN_MS, turn.signal);
+      if (!this.isScoped) await pause(document.hidden ? HIDDEN_EVERY_MS : AGAIN_MS, turn.signal);
       document.removeEventListener('visibilitychange', end);
     }
   }

@@ -85,9 +85,18 @@ function queryOf({ minSize, createdBefore, ...others }: Filters): Filters {
     ...others,
     ...(others.prefix !== undefined && others.db === undefined && { db: 'all' }),
     ...(minSize !== undefined && { sizeBytesMin: `${bytesIn(minSize)}` }),
-    // The form's time has no zone, and means the viewer's. The node names the mistake in an invalid one.
-    ...(createdBefore !== undefined && { createdBefore: new Date(createdBefore).toJSON() ?? createdBefore }),
+    ...(createdBefore !== undefined && { createdBefore: withZone(createdBefore) }),
   };
+}
+
+/**
+ * A time without a zone means the viewer's. Any other text goes to the node unchanged, which names its mistake, because
+ * a browser would guess at `03/01/2027` or `2027-02-31`.
+ */
+export function withZone(time: string): string {
+  const [, day, clock = '00:00'] = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?))?$/.exec(time) ?? [];
+  if (day === undefined || !new Date(day).toJSON()?.startsWith(day)) return time;
+  return new Date(`${day}T${clock}`).toJSON() ?? time;
 }
 
 /** Parses a size as the CLI accepts it (`2000`, `500k`) or this page shows it (`1.5 MiB`). @throws {ApiError} */

@@ -1,4 +1,5 @@
 /** A user's devices and history. None of these reads counts as an access. */
+import { sessionsPrefixOf } from '@holdfast/protocol/login-signs';
 import { callApi } from './call-api.ts';
 import { isInternal, loginRecordOf } from './keys.ts';
 import { deleteAtPrefix, deleteSession, findSessions, listAtPrefix, type SessionItem } from './sessions.ts';
@@ -65,8 +66,8 @@ export async function endSessions(items: readonly SessionItem[]): Promise<number
 /** The reasons why a search for a user may miss logins. */
 export interface Doubts {
   /**
-   * `unknown`: there are more sessions than were examined. `elsewhere`: the user's applications have login records, so
-   * only another application can have logins without a user.
+   * `unknown`: there are more sessions than were examined. `elsewhere`: the user's applications have login records, but
+   * another application seems to have logins without a user.
    */
   readonly userless: 'some' | 'none' | 'unknown' | 'elsewhere';
   /** Users with sessions whose names differ only in letter case or surrounding white space. */
@@ -94,7 +95,15 @@ export async function findDoubts({ user, ...within }: UserSearch, found: readonl
   const logins = found.length > 0 ? found : (sample?.items ?? []).filter(({ metadata }) => metadata.user !== null);
   const hasRecords = logins.length > 0 && logins.every(({ id }) => loginRecordOf(id));
   if (!hasRecords || userless === 'none') return { userless, spellings };
-  return { userless: within.prefix === undefined ? 'elsewhere' : 'none', spellings };
+  const hasOthers = within.prefix === undefined && hasSessionsWithoutPackage([...found, ...(sample?.items ?? [])]);
+  return { userless: hasOthers ? 'elsewhere' : 'none', spellings };
+}
+
+/** Whether more applications seem to have sessions than have login records. */
+function hasSessionsWithoutPackage(items: readonly SessionItem[]): boolean {
+  const withRecords = new Set(items.flatMap(({ id }) => loginRecordOf(id)?.idPrefix ?? []));
+  const userless = items.filter(({ metadata }) => metadata.user === null);
+  return new Set(userless.flatMap(({ id }) => sessionsPrefixOf(id) ?? [])).size > withRecords.size;
 }
 
 /** Times are ISO-8601. An event that concerns all users, such as a restore, has only `endedAt`. */

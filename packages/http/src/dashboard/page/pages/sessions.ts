@@ -70,14 +70,22 @@ export function sessionsPage(query: URLSearchParams): Page {
   const deleteAll = async () => {
     if ((await askToDeleteMatching(conditions)) && !hasLeft) go(searchTarget('sessions', conditions));
   };
+  const readLatest = async () => {
+    // The page is complete without this figure, so a failure only omits it.
+    const page = await findSessions({ ...conditions, accessedAfter: '5m' }, null, COUNTED_ITEMS).catch(() => undefined);
+    if (page !== undefined) users.setLatest(page);
+    redraw();
+  };
   void attempt(async () => {
     listed = await findSessions(conditions, null);
     users.add(listed.items);
     usersCursor = listed.cursor;
+    if (listed.items.length > 0) void readLatest();
   });
 
   const results = ({ items, cursor }: SessionPage, nowMs: number): readonly Child[] => {
-    if (items.length === 0) return [vnode('p', { role: 'status' }, 'No matching sessions.')];
+    const hint = /[*?]/.test(prefix ?? '') ? ' A prefix is not a pattern, so omit any * or ?.' : '';
+    if (items.length === 0) return [vnode('p', { role: 'status' }, `No matching sessions.${hint}`)];
     const countAll = usersCursor !== null && button(isBusy ? 'Reading…' : 'Count all users', countUsers);
     const what = cursor !== null ? 'sessions read so far' : items.length === 1 ? 'session' : 'sessions';
     const total = [vnode('strong', {}, count(items.length)), vnode('span', {}, ` ${what}`)];

@@ -90,7 +90,7 @@ export function userPage(search: UserSearch): Page {
       'Devices',
       applications(search, items),
       items.length === 0
-        ? vnode('p', {}, 'No session has this user. The name must match exactly, and is usually the account’s ID.')
+        ? vnode('p', {}, whyNoSession(history, historyRefusal === undefined))
         : deviceList(rows.slice(0, shown), nowMs, (row, name) => reloadIf(askToEndDevice(row, name))),
       rows.length > shown && button('Show more', showMore),
       doubts !== undefined && notes(search, doubts),
@@ -123,6 +123,14 @@ export function userPage(search: UserSearch): Page {
         ),
     ],
   };
+}
+
+/** @param mayArrive whether a missing history is still being read */
+function whyNoSession(history: History | undefined, mayArrive: boolean): string {
+  if (history === undefined && mayArrive) return 'No session has this user.';
+  if (history?.items.some(({ cause }) => cause !== 'restore'))
+    return 'This user is logged out. The history below shows how the sessions ended.';
+  return 'No session has this user. The name must match exactly, and is usually the account’s ID.';
 }
 
 function summary(devices: Devices | undefined, limits: string, nowMs: number): string {

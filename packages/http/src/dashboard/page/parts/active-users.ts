@@ -1,4 +1,5 @@
-import type { SessionItem } from '../feeds/sessions.ts';
+import { isUnusedTransition } from '@holdfast/protocol/login-signs';
+import type { SessionItem, SessionPage } from '../feeds/sessions.ts';
 import { count, many, relative } from '../markup/format.ts';
 import { visible } from '../markup/text.ts';
 import { type Child, vnode } from '../markup/vnode.ts';
@@ -17,11 +18,19 @@ interface Activity {
 export class ActiveUsers {
   readonly #byName = new Map<string, Activity>();
   #examined = 0;
+  #latest: string | undefined;
   #recent: readonly (readonly [string, Activity])[] = [];
+
+  /** @param page the sessions that were used in the last five minutes */
+  setLatest({ items, cursor }: SessionPage): void {
+    const { size } = new Set(items.flatMap((item) => loggedInUserOf(item) ?? []));
+    this.#latest = `${cursor === null ? '' : 'At least '}${count(size)} active in the last five minutes`;
+  }
 
   add(items: readonly SessionItem[]): void {
     const candidates = new Map(this.#recent);
-    for (const { user, lastAccessedAt } of items.map(({ metadata }) => metadata)) {
+    for (const item of items) {
+      const [user, { lastAccessedAt }] = [loggedInUserOf(item), item.metadata];
       if (user === null) continue;
       const activity = this.#byName.get(user) ?? { sessions: 0, lastUsedMs: 0 };
       activity.sessions += 1;
@@ -51,7 +60,12 @@ export class ActiveUsers {
     return panel(
       'Users',
       vnode('div', { class: 'above' }, vnode('p', { class: 'big', role: 'status' }, ...total), countAll),
+      this.#latest !== undefined && vnode('p', { class: 'below' }, this.#latest),
       cards.length > 0 && vnode('ul', { class: 'people', 'aria-label': 'Recently active users' }, ...cards),
     );
   }
+}
+
+function loggedInUserOf({ id, metadata: { user, createdAt, lastAccessedAt } }: SessionItem): string | null {
+  return isUnusedTransition(id, Date.parse(createdAt), Date.parse(lastAccessedAt)) ? null : user;
 }

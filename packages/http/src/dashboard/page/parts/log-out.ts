@@ -2,7 +2,7 @@
 import { apiErrorOf, notDone } from '../feeds/call-api.ts';
 import { type DeviceRow, endRow } from '../feeds/device-rows.ts';
 import { loginRecordOf } from '../feeds/keys.ts';
-import { countSessions, deleteSessions, type SessionItem } from '../feeds/sessions.ts';
+import { countSessions, deleteSessions, type SessionItem, withZone } from '../feeds/sessions.ts';
 import { type Doubts, findDoubts, type UserSearch } from '../feeds/users.ts';
 import { many } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
@@ -16,7 +16,7 @@ export const userlessNotes: Readonly<Record<Doubts['userless'], string>> = {
   none: '',
   some: 'Some sessions have no user. That is normal for visitors and caches, but if one is a login, as after an import, this user may still be logged in: see docs/using/redis-users.md.',
   elsewhere:
-    'If an application without a login package shares this cluster, its logins that have no user are neither listed nor deleted.',
+    'Some keys look like the sessions of an application without a login package. They have no user, so they are neither listed nor deleted.',
   unknown: 'Not all sessions were examined. A login without a user would be neither listed nor deleted.',
 };
 
@@ -71,7 +71,9 @@ export async function askToDeleteMatching(conditions: Conditions): Promise<boole
   });
   if (total === undefined) return false;
   const where = conditions.db === undefined ? 'in any database' : `in database ${conditions.db}`;
-  const text = `Every key ${where} that matches these filters will be deleted, and its user logged out. ${CANNOT_BE_UNDONE}`;
+  const age =
+    conditions.createdBefore === undefined ? '' : ` and was created before ${withZone(conditions.createdBefore)}`;
+  const text = `Every key ${where} that matches these filters${age} will be deleted, and its user logged out. ${CANNOT_BE_UNDONE}`;
   if (!(await confirmDialog({ title: `Delete ${many(total, 'session')}?`, text, yes: 'Delete' }))) return false;
   try {
     notice(`${many(await deleteSessions(conditions), 'session')} deleted.`);
