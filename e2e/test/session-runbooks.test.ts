@@ -123,9 +123,9 @@ describe("the runbooks for users' sessions", function () {
         const time = await now();
         const kept = ['shop:queue', await logIn('2', 'session'), await logIn('2'), await logIn('3', 'session')];
         await redis.set(old[0] ?? '', 'saved later', 'EX', 600);
-        assert.equal((await run('leaked', time)).stdout, '2\n2\n');
+        assert.equal((await run('leaked-sessions', time)).stdout, '2\n2\n');
         assert.deepEqual((await redis.keys('*')).sort(), kept.sort());
-        assert.equal((await run('users')).stdout, '2\n');
+        assert.equal((await run('users')).stdout, '2\n2\n');
       });
 
       it('explain a logout, and name the token that caused it, but no key', async () => {
