@@ -13,7 +13,8 @@ const USER = 'kiosk';
 const DATABASE_5 = '\u00105:';
 const MOVERS = 10;
 const TTL_MS = 3_600_000;
-const sparedCount = Number(process.argv[2]);
+const sparedCount = Number(process.argv[2] ?? 650_000);
+assert.ok(Number.isSafeInteger(sparedCount) && sparedCount > MOVERS, `specify a number of keys above ${MOVERS}`);
 const recordCount = Math.min(8_000, sparedCount);
 
 await using cluster = await ClusterProcess.start(1);

@@ -32,11 +32,10 @@ export const loadTests: StressTests = {
     program: 'e2e/src/soak/main.ts',
   },
   deletions: {
-    does: 'Deletes 8,000 login records by age and by user, while ten of them get new IDs without a pause and new users log in. Repeats that in database 0, and with EXCEPT, beside SIZE keys that the deletion must spare.',
+    does: 'Deletes 8,000 login records by age and by user, while ten of them get new IDs without a pause and new users log in. Repeats that in database 0, and with EXCEPT, beside 650,000 keys that the deletion must spare. Option: another number of such keys.',
     passesIf: 'every deletion succeeds, leaves nothing that it matched, and deletes nothing else',
     minutes: 6,
     smoke: '1100',
-    size: 650_000,
     program: 'e2e/src/deletions/main.ts',
   },
   tombstones: {

@@ -48,7 +48,7 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
       await page.getByRole('button', { name: 'Log out everywhere' }).click();
       await page.locator('dialog').getByRole('button', { name: 'Log out' }).click();
       await page.getByText(`User “${user}” is logged out: 2 sessions deleted.`).waitFor();
-      await page.getByText('No session has this user.').waitFor();
+      await page.getByText('the user is logged out').waitFor();
       for (const redis of databases) {
         await redis.set(key, 'saved by a slow request');
         assert.deepEqual(await redis.mget(key, 'sess:bob'), [null, 'logged in']);

@@ -184,7 +184,7 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await click('Log out everywhere');
     await confirm('Log out');
     await page.getByText(/^User .ann. is logged out/).waitFor();
-    await see(/^This user is logged out/);
+    await see(/the user is logged out/);
     assert.doesNotMatch(await page.getByRole('main').innerText(), /login package|must match exactly/);
 
     await connections[5].set(`session:${secret()}`, 1);

@@ -129,7 +129,7 @@ export function userPage(search: UserSearch): Page {
 function whyNoSession(history: History | undefined, mayArrive: boolean): string {
   if (history === undefined && mayArrive) return 'No session has this user.';
   if (history?.items.some(({ cause }) => cause !== 'restore'))
-    return 'This user is logged out. The history below shows how the sessions ended.';
+    return 'No session has this user any more, so the user is logged out. The history below shows how the sessions ended.';
   return 'No session has this user. The name must match exactly, and is usually the account’s ID.';
 }
 
