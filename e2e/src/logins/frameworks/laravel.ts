@@ -53,7 +53,7 @@ const removals: readonly Removal[] = [
     '$fields = array_merge(',
     '$this->guard->logout(); $fields = array_merge(',
   ]),
-  removal('rule-5', 'a new session ID for a new secret', [guard, 'session()->regenerate(true);', '']),
+  removal('rule-5', 'a new session ID for a new secret', [guard, 'session()->migrate(true);', '']),
   removal('rule-8', 'ignoring users outside the session', [
     guard,
     '$this->password ??= $this->passwordOf($event->user)',

@@ -131,7 +131,8 @@ final class GuardLogins extends SessionLogins
     protected function store(bool $hasNewSecret): void
     {
         if ($hasNewSecret && session()->getId() === $this->request()->cookies->get(session()->getName())) {
-            session()->regenerate(true);
+            // regenerate() would also replace the CSRF token, which a page of Livewire or Sanctum goes on sending.
+            session()->migrate(true);
         }
         session()->put($this->field, $this->state());
         $this->save();

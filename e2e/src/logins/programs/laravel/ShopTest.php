@@ -167,6 +167,17 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertSame([null, 'ann', null, 'ann'], $users);
     }
 
+    public function testNewSecretKeepsTheCsrfTokenOfAnOpenPage(): void
+    {
+        $this->visit('desk', '/login/ann?password=secret');
+        Route::get('/change/the/password', fn () => [Auth::user()->update(['password' => bcrypt('another')])])->middleware('web');
+        foreach (['/change/the/password', '/others'] as $path) {
+            [$id, $token] = [session()->getId(), session()->token()];
+            $this->visit('desk', $path)->assertOk();
+            $this->assertSame([false, $token], [session()->getId() === $id, session()->token()], $path);
+        }
+    }
+
     public function testWrongLimit(): void
     {
         config(['holdfast.limit' => 'two']);
