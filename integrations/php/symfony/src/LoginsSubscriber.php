@@ -10,6 +10,7 @@ use Symfony\Component\HttpKernel\Event\ResponseEvent;
 use Symfony\Component\HttpKernel\KernelEvents;
 use Symfony\Component\Security\Core\Authentication\Token\RememberMeToken;
 use Symfony\Component\Security\Http\Authenticator\AccessTokenAuthenticator;
+use Symfony\Component\Security\Http\Authenticator\AuthenticatorInterface;
 use Symfony\Component\Security\Http\Authenticator\Debug\TraceableAuthenticator;
 use Symfony\Component\Security\Http\Authenticator\InteractiveAuthenticatorInterface;
 use Symfony\Component\Security\Http\Event\AuthenticationTokenCreatedEvent;
@@ -21,6 +22,16 @@ use WeakMap;
 /** @internal */
 final class LoginsSubscriber implements EventSubscriberInterface
 {
+    /** The names under which a request has that header, or parts of it. */
+    private const AUTHORIZATION = [
+        'Authorization',
+        'HTTP_AUTHORIZATION',
+        'REDIRECT_HTTP_AUTHORIZATION',
+        'PHP_AUTH_USER',
+        'PHP_AUTH_PW',
+        'PHP_AUTH_DIGEST',
+    ];
+
     /** @var WeakMap<object, 'credentials'|'cookie'> what each passport proves. Those of Security::login() are absent. */
     private WeakMap $passports;
 
@@ -101,8 +112,23 @@ final class LoginsSubscriber implements EventSubscriberInterface
         if ($authenticator instanceof InteractiveAuthenticatorInterface && $authenticator->isInteractive()) {
             return false;
         }
-        $hasHeader = $event->getRequest()->headers->has('Authorization');
 
-        return $event->getResponse() === null && ($hasHeader || $authenticator instanceof AccessTokenAuthenticator);
+        return $event->getResponse() === null
+            && ($authenticator instanceof AccessTokenAuthenticator || self::needsHeader($authenticator, $event));
+    }
+
+    /** A browser also sends `Authorization` for other reasons, such as a web server's own password protection. */
+    private static function needsHeader(AuthenticatorInterface $authenticator, LoginSuccessEvent $event): bool
+    {
+        if (!$event->getRequest()->headers->has('Authorization')) {
+            return false;
+        }
+        $without = clone $event->getRequest();
+        foreach (self::AUTHORIZATION as $name) {
+            $without->headers->remove($name);
+            $without->server->remove($name);
+        }
+
+        return $authenticator->supports($without) === false;
     }
 }

@@ -91,6 +91,17 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->assertNull($this->visit($browser, '/')['user']);
     }
 
+    public function testOnlyAnAuthenticatorThatNeedsTheHeaderIsStateless(): void
+    {
+        // A web server's own password protection makes a browser send the first header with every request.
+        foreach ([['/?link=gil', 'Basic c2l0ZTpzaXRl', 'gil'], ['/', 'Own gil', null]] as [$path, $header, $later]) {
+            $browser = $this->browser();
+            $browser->request('GET', $path, server: ['HTTP_AUTHORIZATION' => $header]);
+            $this->assertSame('gil', json_decode($browser->getResponse()->getContent())->user);
+            $this->assertSame($later, $this->visit($browser, '/')['user'], $header);
+        }
+    }
+
     public function testTransitionWithoutAccounts(): void
     {
         $application = new Symfony\Bundle\FrameworkBundle\Console\Application(self::bootKernel());

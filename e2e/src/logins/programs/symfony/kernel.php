@@ -63,6 +63,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                     'form_login' => $form,
                     'remember_me' => ['secret' => 'keyboard cat'],
                     'access_token' => ['token_handler' => Accounts::class],
+                    'custom_authenticators' => [OwnAuthenticator::class],
                     'switch_user' => true,
                     'logout' => ['path' => 'logout'],
                 ],
@@ -70,6 +71,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         ]);
         $services = $container->services()->defaults()->autowire()->autoconfigure();
         $services->set(Accounts::class, Accounts::class);
+        $services->set(OwnAuthenticator::class, OwnAuthenticator::class);
         $services->set(Responses::class, Responses::class);
         $services->set('logger', Symfony\Component\HttpKernel\Log\Logger::class)->args(['warning', 'php://stderr'])->autowire(false);
         if (file_exists('devices.php')) $services->set(App\Controller\DevicesController::class)->public();

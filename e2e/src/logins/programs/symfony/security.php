@@ -10,6 +10,7 @@ use Symfony\Component\Security\Core\User\{PasswordAuthenticatedUserInterface, Us
 use Symfony\Component\Security\Http\AccessToken\AccessTokenHandlerInterface;
 use Symfony\Component\Security\Http\Authentication\{AuthenticationFailureHandlerInterface, AuthenticationSuccessHandlerInterface};
 use Symfony\Component\Security\Http\Authenticator\Passport\Badge\UserBadge;
+use Symfony\Component\Security\Http\Authenticator\Passport\SelfValidatingPassport;
 use Symfony\Component\Security\Http\Event\{LogoutEvent, SwitchUserEvent};
 
 class User implements UserInterface, PasswordAuthenticatedUserInterface
@@ -69,6 +70,30 @@ class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
     private function fileOf(string $name): string
     {
         return dirname(getcwd()) . '/password-' . md5($name);
+    }
+}
+
+/** Logs in by a link, or by a header of its own scheme, and lets the request continue. */
+class OwnAuthenticator extends Symfony\Component\Security\Http\Authenticator\AbstractAuthenticator
+{
+    public function supports(Request $request): bool
+    {
+        return $request->query->has('link') || str_starts_with($request->headers->get('Authorization', ''), 'Own ');
+    }
+
+    public function authenticate(Request $request): SelfValidatingPassport
+    {
+        return new SelfValidatingPassport(new UserBadge($request->query->get('link') ?? substr($request->headers->get('Authorization'), 4)));
+    }
+
+    public function onAuthenticationSuccess(Request $request, TokenInterface $token, string $firewallName): ?Response
+    {
+        return null;
+    }
+
+    public function onAuthenticationFailure(Request $request, AuthenticationException $exception): ?Response
+    {
+        return null;
     }
 }
 
