@@ -9,7 +9,7 @@ module Accounts
     test.setup { [User, Admin].each { |model| model.create!(id: 1, email: 'ann@example.com', password: 'secret') } }
     test.teardown do
       [User, Admin].each(&:delete_all)
-      %i[user admin clerk].each { |scope| Holdfast::Logins.end_all_devices(1, scope:) }
+      %i[user admin seller clerk].each { |scope| Holdfast::Logins.end_all_devices(1, scope:) }
     end
   end
 end
@@ -51,6 +51,14 @@ class LoginsTest < ActionDispatch::IntegrationTest
     assert_equal 3, %i[user admin clerk].flat_map { |scope| devices(scope) }.size
     assert_equal 1, Holdfast::Logins.end_all_devices(Admin.first)
     2.times { assert_equal [1, nil, 1], users }
+  end
+
+  test 'an account has the devices of all scopes of its model' do
+    %i[user seller admin].each { |scope| log_in scope }
+    assert_equal 2, Holdfast::Logins.devices_of(User.first).size
+    assert_equal 1, Holdfast::Logins.devices_of(User.first, scope: :seller).size
+    assert_equal 2, Holdfast::Logins.end_all_devices(User.first)
+    assert_equal([0, 0, 1], %i[user seller admin].map { |scope| Holdfast::Logins.devices_of(1, scope:).size })
   end
 
   test "Devise's logout ends the copies of all its scopes" do

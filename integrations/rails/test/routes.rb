@@ -3,6 +3,7 @@
 Shop.routes.draw do
   devise_for :users
   devise_for :admins
+  devise_for :sellers, class_name: 'User'
   root 'pages#show'
   %w[plain devices reset forget remember_first again clerk employee token end_device].each do |name|
     post "/#{name}" => "pages##{name}"

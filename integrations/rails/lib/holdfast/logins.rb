@@ -24,10 +24,14 @@ module Holdfast
   module Logins
     class << self
       # Logs a user out everywhere, and returns the number of records that it has ended. Takes the model or its ID.
-      def end_all_devices(user, scope: nil) = scope_of(user, scope).records.end_all(Login.user_id(user))
+      def end_all_devices(user, scope: nil)
+        scopes_of(user, scope).sum { |one| one.records.end_all(Login.user_id(user)) }
+      end
 
       # Lists any user's devices, as for an administrator's page. Takes the model or its ID.
-      def devices_of(user, scope: nil) = scope_of(user, scope).records.devices(Login.user_id(user))
+      def devices_of(user, scope: nil)
+        scopes_of(user, scope).flat_map { |one| one.records.devices(Login.user_id(user)) }.sort_by(&:created_at)
+      end
 
       def settings
         @settings ||= Settings.new(Rails.application.config.holdfast_logins)
@@ -35,9 +39,12 @@ module Holdfast
 
       private
 
-      def scope_of(user, name)
-        name ||= ::Devise::Mapping.find_scope!(user) if user.respond_to?(:devise_modules)
-        settings.scope(name)
+      # Several scopes of Devise can have the same model.
+      def scopes_of(user, name)
+        return [settings.scope(name)] if name || !user.respond_to?(:devise_modules)
+
+        names = settings.devise_scopes_of(user).map(&:name) | [::Devise::Mapping.find_scope!(user)]
+        names.map { |one| settings.scope(one) }
       end
     end
   end

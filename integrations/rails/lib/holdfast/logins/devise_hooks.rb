@@ -108,7 +108,7 @@ module Holdfast
         end
 
         def self.end_logins(user)
-          Logins.settings.scopes.grep(DeviseScope).select { |scope| user.is_a?(scope.model) }.each do |scope|
+          Logins.settings.devise_scopes_of(user).each do |scope|
             guard = Middleware.env && Guard.of(Middleware.env, scope.name)
             guard&.user?(user) ? guard.keep_only_this_device : scope.records.end_all(Login.user_id(user))
           end

@@ -30,6 +30,7 @@ module Holdfast
         key ? Scope.new(name, records(name), key) : DeviseScope.new(name, records(name), mapping)
       end
 
+      def devise_scopes_of(user) = scopes.grep(DeviseScope).select { |scope| user.is_a?(scope.model) }
       def inspect = "#<#{self.class}>"
 
       private
