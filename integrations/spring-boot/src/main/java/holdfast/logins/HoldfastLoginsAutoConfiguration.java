@@ -1,6 +1,5 @@
 package holdfast.logins;
 
-import jakarta.servlet.DispatcherType;
 import java.util.Map;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
@@ -11,6 +10,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.data.redis.autoconfigure.ClientResourcesBuilderCustomizer;
+import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
@@ -44,9 +44,13 @@ public class HoldfastLoginsAutoConfiguration {
   @Bean
   @Lazy(false)
   Server holdfastServer(
-      HoldfastLoginsProperties properties, Environment environment, ObjectProvider<RedisConnectionFactory> redis) {
+      HoldfastLoginsProperties properties,
+      Environment environment,
+      ObjectProvider<RedisConnectionFactory> redis,
+      ObjectProvider<SslBundles> bundles) {
     if (properties.url().equals("memory://")) return standIn(environment);
     if (!properties.url().isEmpty()) return RedisServer.at(properties.url());
+    if (redis.stream().findAny().isEmpty()) return RedisServer.configuredIn(environment, bundles);
     return RedisServer.through(redis.getIfUnique(() -> {
       throw new LoginsException("set holdfast.logins.url, because there is no single RedisConnectionFactory.");
     }));
@@ -78,7 +82,7 @@ public class HoldfastLoginsAutoConfiguration {
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = "io.lettuce.core.RedisClient")
+  @ConditionalOnClass(name = "io.lettuce.core.RedisClient", value = ClientResourcesBuilderCustomizer.class)
   static class Reconnection {
     /** It runs first, so that the application's own customizer prevails. */
     @Bean
@@ -115,21 +119,15 @@ public class HoldfastLoginsAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
   static class Servlets {
-    /** Spring Session's filter has HIGHEST_PRECEDENCE + 50, and Spring Security's has -100. */
-    private static final int FILTER_ORDER = Ordered.HIGHEST_PRECEDENCE + 100;
-
     @Bean
     FilterRegistrationBean<LoginsFilter> holdfastLoginsFilter(
         Records records,
         ObjectProvider<SecurityContextHolderStrategy> holder,
         ObjectProvider<SecurityFilterChain> chains) {
-      var registration = new FilterRegistrationBean<>(new LoginsFilter(
+      return new LoginsFilter(
           records,
           SingletonSupplier.of(() -> holder.getIfUnique(SecurityContextHolder::getContextHolderStrategy)),
-          SingletonSupplier.of(() -> RememberMe.allOf(chains.orderedStream()))));
-      registration.setOrder(FILTER_ORDER);
-      registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ERROR, DispatcherType.ASYNC);
-      return registration;
+          SingletonSupplier.of(() -> RememberMe.allOf(chains.orderedStream()))).registration();
     }
 
     @Bean

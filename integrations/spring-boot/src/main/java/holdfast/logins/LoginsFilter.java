@@ -18,12 +18,16 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.web.servlet.FilterRegistrationBean;
+import org.springframework.core.Ordered;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.web.util.OnCommittedResponseWrapper;
 
 /** Runs between Spring Session's filter and Spring Security's, admits each request, and watches its session. */
 final class LoginsFilter implements Filter {
   private static final String ATTRIBUTE = RequestLogins.class.getName();
+  /** Spring Session's filter has HIGHEST_PRECEDENCE + 50, and Spring Security's has -100. */
+  private static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 100;
 
   private final Records records;
   private final Supplier<SecurityContextHolderStrategy> holder;
@@ -36,6 +40,13 @@ final class LoginsFilter implements Filter {
     this.records = records;
     this.holder = holder;
     this.rememberMes = rememberMes;
+  }
+
+  FilterRegistrationBean<LoginsFilter> registration() {
+    var registration = new FilterRegistrationBean<>(this);
+    registration.setOrder(ORDER);
+    registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ERROR, DispatcherType.ASYNC);
+    return registration;
   }
 
   static @Nullable RequestLogins loginsOf(ServletRequest request) {

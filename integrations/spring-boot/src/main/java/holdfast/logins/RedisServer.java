@@ -2,7 +2,11 @@ package holdfast.logins;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.SslOptions;
+import io.lettuce.core.TimeoutOptions;
+import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.output.ByteArrayOutput;
 import io.lettuce.core.output.CommandOutput;
@@ -11,16 +15,25 @@ import io.lettuce.core.output.NestedMultiOutput;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.Delay;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.core.env.Environment;
+import org.springframework.data.redis.connection.RedisClusterConfiguration;
+import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration.LettuceClientConfigurationBuilder;
 import org.springframework.data.redis.connection.lettuce.LettuceConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
 
 /** Sends commands through Spring Data Redis, and names the remedy when one fails. */
 final class RedisServer implements Server {
@@ -46,6 +59,12 @@ final class RedisServer implements Server {
   static Server at(String url) {
     if (!HAS_LETTUCE) throw new LoginsException("holdfast.logins.url needs the dependency io.lettuce:lettuce-core.");
     return Lettuce.connect(url);
+  }
+
+  /** For an application without a connection of its own. Connects at the first command. */
+  static Server configuredIn(Environment environment, ObjectProvider<SslBundles> bundles) {
+    if (!HAS_LETTUCE) throw new LoginsException("without Lettuce, add the dependency spring-boot-starter-data-redis.");
+    return Lettuce.connect(RedisSettings.in(environment), bundles);
   }
 
   @Override
@@ -90,10 +109,35 @@ final class RedisServer implements Server {
 
     static Server connect(String url) {
       var uri = parse(url);
+      var client = LettuceClientConfiguration.builder().apply(uri).commandTimeout(TIMEOUT);
+      return connect(LettuceConnectionFactory.createRedisConfiguration(uri), client);
+    }
+
+    static Server connect(RedisSettings settings, ObjectProvider<SslBundles> bundles) {
+      var uri = settings.url() == null ? uriOf(settings) : parse(settings.url());
+      if (settings.ssl().isOn()) uri.setSsl(true);
+      var timeout = Objects.requireNonNullElse(settings.timeout(), TIMEOUT);
+      var client = LettuceClientConfiguration.builder().apply(uri).commandTimeout(timeout);
+      var single = (RedisStandaloneConfiguration) LettuceConnectionFactory.createRedisConfiguration(uri);
+      var nodes = settings.cluster().nodes();
+      var options = nodes.isEmpty() ? ClientOptions.builder() : ClusterClientOptions.builder();
+      options.timeoutOptions(TimeoutOptions.enabled());
+      if (uri.isSsl() && settings.ssl().bundle() != null) {
+        var managers = bundles.getObject().getBundle(settings.ssl().bundle()).getManagers();
+        var ssl = SslOptions.builder().keyManager(managers.getKeyManagerFactory());
+        options.sslOptions(ssl.trustManager(managers.getTrustManagerFactory()).build());
+      }
+      client.clientOptions(options.build());
+      if (nodes.isEmpty()) return connect(single, client);
+      var cluster = new RedisClusterConfiguration(nodes);
+      cluster.setUsername(single.getUsername());
+      cluster.setPassword(single.getPassword());
+      return connect(cluster, client);
+    }
+
+    private static Server connect(RedisConfiguration server, LettuceClientConfigurationBuilder client) {
       var resources = ClientResources.builder().reconnectDelay(RECONNECT_DELAY).build();
-      var client =
-          LettuceClientConfiguration.builder().apply(uri).clientResources(resources).commandTimeout(TIMEOUT).build();
-      var factory = new LettuceConnectionFactory(LettuceConnectionFactory.createRedisConfiguration(uri), client);
+      var factory = new LettuceConnectionFactory(server, client.clientResources(resources).build());
       factory.afterPropertiesSet();
       return new RedisServer(factory, () -> {
         factory.destroy();
@@ -110,6 +154,14 @@ final class RedisServer implements Server {
         default -> new IntegerOutput<>(ByteArrayCodec.INSTANCE);
       };
       return lettuce.execute(command, output, arguments);
+    }
+
+    private static RedisURI uriOf(RedisSettings settings) {
+      var uri = RedisURI.Builder.redis(settings.host(), settings.port()).withDatabase(settings.database());
+      if (!StringUtils.hasLength(settings.password())) return uri.build();
+      var password = settings.password().toCharArray();
+      if (!StringUtils.hasLength(settings.username())) return uri.withPassword(password).build();
+      return uri.withAuthentication(settings.username(), password).build();
     }
 
     private static RedisURI parse(String url) {

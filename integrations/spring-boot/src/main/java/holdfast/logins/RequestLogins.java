@@ -31,6 +31,14 @@ final class RequestLogins {
   /** For a session that never expires. Browsers keep no cookie for longer. */
   private static final long FOREVER_S = 400 * 86_400;
 
+  /** What has created the device's record. */
+  private enum Origin {
+    EARLIER_REQUEST,
+    THIS_REQUEST,
+    /** One of Spring's filters for logins in this request, whose success handler may still replace the principal. */
+    LOGIN_FILTER,
+  }
+
   private final HttpServletRequest request;
   private final HttpServletResponse response;
   private final Records records;
@@ -46,8 +54,7 @@ final class RequestLogins {
   private @Nullable Login remembered;
   /** The "remember me" cookie that the response sets. */
   private @Nullable Cookie issued;
-  /** Whether this request has created the device's record. */
-  private boolean isFresh;
+  private Origin origin = Origin.EARLIER_REQUEST;
   private boolean isMachine;
   private boolean isForgotten;
   private boolean isLeaving;
@@ -104,6 +111,7 @@ final class RequestLogins {
       if (isRemembered(authentication)) failingClosed(() -> rememberedLogin(Users.nameOf(authentication)));
     } else if (!isRemembered(authentication)) {
       start();
+      if (origin == Origin.THIS_REQUEST) origin = Origin.LOGIN_FILTER;
     }
   }
 
@@ -126,6 +134,7 @@ final class RequestLogins {
   /** Runs before the response is committed. */
   void settle() {
     if (isLeaving && state.current() != null) logOut();
+    else if (origin == Origin.LOGIN_FILTER && state.current() != null && !hasFailed) saveChangedContext();
   }
 
   void logOut() {
@@ -220,6 +229,14 @@ final class RequestLogins {
     return (hasFailed || isForgotten) && isRememberMe(cookie);
   }
 
+  /** A success handler can change the context that the session holds, without saving it again. */
+  private void saveChangedContext() {
+    var session = request.getSession(false);
+    var context = session == null ? null : session.getAttribute(SPRING_SECURITY_CONTEXT_KEY);
+    var authentication = Users.authenticationOf(context);
+    if (authentication != null && !state.isOf(authentication.getName())) save(session, context, authentication);
+  }
+
   private SessionState load() {
     var session = request.getSession(false);
     if (session == null) return SessionState.ANONYMOUS;
@@ -272,7 +289,10 @@ final class RequestLogins {
       return new SessionState(List.of(login), 0, cookie == null ? 0 : RememberMe.durationS(cookie));
     }
     var administrator = Users.administratorOf(authentication);
-    if (chain.isEmpty() && administrator == null) return freshState(user, ttlS);
+    if (administrator == null && (chain.isEmpty() || origin == Origin.LOGIN_FILTER)) {
+      chain.forEach(records::logOut);
+      return freshState(user, ttlS);
+    }
     // SwitchUserFilter ends one impersonation when it starts the next.
     int administratorAt = admitted.indexOf(administrator);
     var next = new ArrayList<>(administratorAt < 0 ? chain : chain.subList(0, administratorAt + 1));
@@ -282,7 +302,7 @@ final class RequestLogins {
   }
 
   private SessionState freshState(String user, long ttlS) {
-    isFresh = true;
+    if (origin == Origin.EARLIER_REQUEST) origin = Origin.THIS_REQUEST;
     return new SessionState(List.of(create(user, false, ttlS)), System.currentTimeMillis(), ttlS);
   }
 
@@ -338,7 +358,7 @@ final class RequestLogins {
   private void recheck(List<Login> logins) {
     for (var login : logins) {
       // A check by the request that has logged in must not count as the browser's return.
-      boolean exists = isFresh ? records.setTtl(login, state.ttlS()) : records.exists(login);
+      boolean exists = origin == Origin.EARLIER_REQUEST ? records.exists(login) : records.setTtl(login, state.ttlS());
       if (!exists) throw refusal(login);
     }
   }

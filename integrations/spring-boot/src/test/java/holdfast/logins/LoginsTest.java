@@ -35,6 +35,7 @@ import org.springframework.security.authentication.InsufficientAuthenticationExc
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
@@ -44,6 +45,7 @@ import org.springframework.security.web.authentication.Http403ForbiddenEntryPoin
 import org.springframework.security.web.authentication.HttpStatusEntryPoint;
 import org.springframework.security.web.authentication.LoginUrlAuthenticationEntryPoint;
 import org.springframework.security.web.authentication.rememberme.InMemoryTokenRepositoryImpl;
+import org.springframework.security.web.context.HttpSessionSecurityContextRepository;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.request.MockHttpServletRequestBuilder;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -90,6 +92,22 @@ class LoginsTest {
           .build();
     }
 
+    /** Like oauth2Login, it has a handler that puts a local account in place of the principal. */
+    @Bean
+    @Order(3)
+    SecurityFilterChain replacing(HttpSecurity http) {
+      return http.securityMatcher("/replacing")
+          .formLogin(form -> form.loginProcessingUrl("/replacing").successHandler((request, response, external) -> {
+            var context = SecurityContextHolder.getContext();
+            context.setAuthentication(new TestingAuthenticationToken("local-" + external.getName(), "", "ROLE_USER"));
+            if (external.getName().equals("saved")) {
+              new HttpSessionSecurityContextRepository().saveContext(context, request, response);
+            }
+            response.sendRedirect("/");
+          }))
+          .build();
+    }
+
     @Bean
     SecurityFilterChain pages(HttpSecurity http) {
       return http.formLogin(form -> {})
@@ -113,6 +131,11 @@ class LoginsTest {
     @GetMapping("/machine")
     void machine(HttpServletRequest request) {
       logins.markAsMachine(request);
+      become(request);
+    }
+
+    @GetMapping("/api/become")
+    void become(HttpServletRequest request) {
       var authentication = new TestingAuthenticationToken(request.getParameter("user"), "", "ROLE_USER");
       request.getSession().setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl(authentication));
     }
@@ -227,6 +250,25 @@ class LoginsTest {
         .containsExactly("false false 1", "true false 1", "false true 1", "true false 98");
     laptop.send(get("/end").param("id", rows.get(3).id()));
     assertThat(List.of(phone.page(), laptop.page(), renderer.page())).containsExactly("hal on 2", "nobody", "hal on 2");
+  }
+
+  @Test
+  void followsASuccessHandlerThatReplacesThePrincipal() throws Exception {
+    for (var name : List.of("changed", "saved")) {
+      var browser = new Browser();
+      browser.send(post("/replacing").param("username", name).param("password", "secret").with(csrf()));
+      assertThat(logins.devicesOf("local-" + name)).map(Device::kind).containsExactly(Device.Kind.DEVICE);
+      assertThat(logins.devicesOf(name)).isEmpty();
+      assertThat(browser.page()).isEqualTo("local-" + name + " on 1");
+      logins.endAll("local-" + name);
+      assertThat(browser.page()).isEqualTo("nobody");
+    }
+  }
+
+  @Test
+  void takesAnotherUserInARequestWithHttpBasicForAnImpersonation() throws Exception {
+    new Browser().send(get("/api/become").param("user", "ida").with(httpBasic("root", "secret")));
+    assertThat(logins.devicesOf("ida")).map(Device::kind).containsExactly(Device.Kind.IMPERSONATION);
   }
 
   @Test

@@ -3,13 +3,20 @@ package holdfast.logins;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.test.util.ReflectionTestUtils.getField;
 
+import java.io.File;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import javax.xml.parsers.DocumentBuilderFactory;
+import javax.xml.xpath.XPathFactory;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
+import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
+import org.springframework.data.redis.connection.RedisConfiguration.WithAuthentication;
+import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
 class StartupTest {
@@ -28,7 +35,6 @@ class StartupTest {
     assertRefuses("holdfast.logins.limit=0", "at least 1");
     assertRefuses("holdfast.logins.lifetime=0", "at least 1s");
     assertRefuses("holdfast.logins.limt=2", "holdfast.logins.limt");
-    assertRefuses("holdfast.logins.url=", "RedisConnectionFactory");
     assertRefuses("holdfast.logins.url=redis://:s3cret@no host", "must look like");
     assertRefuses("spring.profiles.active=prod", "memory://");
   }
@@ -45,6 +51,44 @@ class StartupTest {
             assertThat(delay.createDelay(100)).isLessThanOrEqualTo(Duration.ofSeconds(1));
           });
     }
+  }
+
+  @Test
+  void needsAUrlBesideSeveralConnections() {
+    new ApplicationContextRunner().withConfiguration(STARTER).withPropertyValues("holdfast.logins.prefix=shop:")
+        .withBean("one", LettuceConnectionFactory.class, LettuceConnectionFactory::new)
+        .withBean("two", LettuceConnectionFactory.class, LettuceConnectionFactory::new)
+        .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("holdfast.logins.url"));
+  }
+
+  @Test
+  void doesNotGiveAnApplicationBootsSupportForRedis() throws Exception {
+    var query = "/project/dependencies/dependency[contains(artifactId, 'spring-boot') and contains(artifactId, 'redis')"
+        + " and not(optional = 'true')]/artifactId";
+    var pom = DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(new File("pom.xml"));
+    assertThat(XPathFactory.newInstance().newXPath().evaluate(query, pom)).isEmpty();
+  }
+
+  @Test
+  void readsBootsSettingsWithoutThatSupport() {
+    Map.of(
+        "", "localhost:6379/0 null:null false []",
+        "host=proxy port=1 database=2 password=s3cret ssl.enabled=true", "proxy:1/2 null:s3cret true []",
+        "url=rediss://app:s3cret@proxy:1/2", "proxy:1/2 app:s3cret true []",
+        "cluster.nodes=proxy:1 password=s3cret", "localhost:6379/0 null:s3cret false [proxy:1]")
+        .forEach((settings, expected) -> new ApplicationContextRunner()
+            .withClassLoader(new FilteredClassLoader("org.springframework.boot.data.redis"))
+            .withConfiguration(STARTER).withPropertyValues("holdfast.logins.prefix=shop:")
+            .withPropertyValues(settings.replaceAll("\\S+", "spring.data.redis.$0").split(" "))
+            .run(context -> {
+              assertThat(context).doesNotHaveBean(RedisConnectionFactory.class);
+              var factory = (LettuceConnectionFactory) getField(context.getBean(Server.class), "factory");
+              var cluster = factory.getClusterConfiguration();
+              var username = ((WithAuthentication) getField(factory, "configuration")).getUsername();
+              assertThat("%s:%d/%d %s:%s %b %s".formatted(
+                  factory.getHostName(), factory.getPort(), factory.getDatabase(), username, factory.getPassword(),
+                  factory.isUseSsl(), cluster == null ? List.of() : cluster.getClusterNodes())).isEqualTo(expected);
+            }));
   }
 
   @Test
