@@ -140,6 +140,14 @@ class FlaskTest(TestCase):
         self.visit(self.logged_in("ann"), lambda: (session.clear(), logout_user()))
         self.assertEqual(self.end_all("ann"), 0)
 
+    def test_the_current_user_is_found_although_its_id_has_changed(self):
+        def rename_and_end():
+            current_user.id = "a new token"
+            self.assertEqual(len(logins.devices_of(current_user)), 1)
+            self.assertEqual(logins.end_all_devices(current_user), 1)
+
+        self.visit(self.logged_in("ann"), rename_and_end)
+
     def test_a_late_mark_for_a_machine_is_an_error(self):
         def log_in():
             login_user(Account("ann"))

@@ -41,6 +41,16 @@ export async function passwordForm(site: Site): Promise<void> {
   assert.equal(await devices.rows('this device').count(), 1, 'the page did not return to the list');
 }
 
+/** The manual's page refuses forged forms, but must not demand its token from the application's other routes. */
+export async function pageProtectsOnlyItself(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const ann = await first.register();
+  const [laptop, phone] = [await first.addDevice(ann), await first.addDevice(ann)];
+  assert.equal((await laptop.fetch(`${first.origin}/devices`, { device: 'others' })).status, 400);
+  await site.assertIn(phone, ann, 'a form without a token ended a device');
+  assert.equal((await new Browser().fetch(`${first.origin}/api`, {})).status, 200, 'the page broke an API');
+}
+
 /** Flask renews a cookie that is not permanent only when the session changes. */
 export async function expiryFollowsCookie(site: Site): Promise<void> {
   const [first] = await site.pair();

@@ -126,6 +126,11 @@ def fail(error):
     return {"user": user, "error": str(error)}, 500
 
 
+@app.post("/api")
+def api():
+    return {}
+
+
 @app.get("/lock")
 def lock():
     # In cluster mode, the lock's two keys need a hash tag, and the library must not check the client's class.

@@ -5,7 +5,8 @@ from __future__ import annotations
 import sys
 from typing import Any
 
-from flask import current_app
+from flask import current_app, g, has_request_context, session
+from werkzeug.local import LocalProxy
 
 from .._errors import ConfigurationError, LoginsError
 from .._login import user_id
@@ -50,10 +51,17 @@ def find_user(framework_id: object) -> str | None:
     return None if account is None else logins.user_of(account, framework_id)
 
 
+def _framework_id(user: Any) -> object:
+    """The current user's records carry the session's ID, even if `get_id()` now returns another."""
+    account = user._get_current_object() if isinstance(user, LocalProxy) else user
+    is_current = has_request_context() and account is g.get("_login_user")
+    return (is_current and session.get("_user_id")) or user.get_id()
+
+
 def require_user(user: Any) -> str:
     """The ID in records, for Flask-Login's user or the result of its `get_id()`."""
     if hasattr(user, "get_id"):
-        return get_logins().user_of(user, user.get_id())
+        return get_logins().user_of(user, _framework_id(user))
     found = find_user(user)
     if found is None:
         raise LoginsError(f"HOLDFAST_USER needs the account with the ID {user!r}, but the user_loader finds none.")
