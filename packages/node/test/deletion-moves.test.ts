@@ -43,7 +43,8 @@ describe('a deletion by filter, while sessions get new IDs', function () {
     const execute = client.execute.bind(client);
     client.execute = async (request, options) => {
       await between(request);
-      return execute(request, options);
+      // Sessions move only between requests here, so waiting for a move would be in vain.
+      return execute(request.type === 'watch' ? { ...request, waitMs: 0 } : request, options);
     };
     return client;
   }
