@@ -137,7 +137,7 @@ public class HoldfastLoginsAutoConfiguration {
         @Override
         public void onApplicationEvent(InteractiveAuthenticationSuccessEvent event) {
           var logins = registration.getFilter().current();
-          if (logins != null) logins.onFilterLogin(event.getAuthentication());
+          if (logins != null) logins.onFilterLogin(event.getAuthentication(), event.getGeneratedBy());
         }
 
         @Override

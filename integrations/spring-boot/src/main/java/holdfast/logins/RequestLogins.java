@@ -16,6 +16,7 @@ import org.springframework.security.authentication.InsufficientAuthenticationExc
 import org.springframework.security.authentication.RememberMeAuthenticationToken;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.security.web.authentication.AbstractAuthenticationProcessingFilter;
 import org.springframework.security.web.authentication.rememberme.RememberMeAuthenticationException;
 import org.springframework.security.web.context.RequestAttributeSecurityContextRepository;
 import org.springframework.web.util.WebUtils;
@@ -27,6 +28,8 @@ import org.springframework.web.util.WebUtils;
 final class RequestLogins {
   private static final Log LOG = LogFactory.getLog(HoldfastLogins.class);
   private static final Pattern LINE_BREAKING = Pattern.compile("[\\p{Cc}\\p{Zl}\\p{Zp}]");
+  /** Spring MVC sets this attribute before it calls a controller. An application may lack its class. */
+  private static final String DISPATCHED = "org.springframework.web.servlet.DispatcherServlet.CONTEXT";
   private static final long CONFIRMATION_MS = 600_000;
   /** For a session that never expires. Browsers keep no cookie for longer. */
   private static final long FOREVER_S = 400 * 86_400;
@@ -35,7 +38,7 @@ final class RequestLogins {
   private enum Origin {
     EARLIER_REQUEST,
     THIS_REQUEST,
-    /** One of Spring's filters for logins in this request, whose success handler may still replace the principal. */
+    /** A filter for logins in this request, such as a form's, whose success handler may replace the principal. */
     LOGIN_FILTER,
   }
 
@@ -105,13 +108,15 @@ final class RequestLogins {
   }
 
   /** One of Spring Security's filters has authenticated the user, and normally saved the context. */
-  void onFilterLogin(Authentication authentication) {
+  void onFilterLogin(Authentication authentication, Class<?> filter) {
     if (!state.isOf(authentication.getName())) {
       hasUnsavedLogin = true;
       if (isRemembered(authentication)) failingClosed(() -> rememberedLogin(Users.nameOf(authentication)));
     } else if (!isRemembered(authentication)) {
       start();
-      if (origin == Origin.THIS_REQUEST) origin = Origin.LOGIN_FILTER;
+      // Other filters, such as those for pre-authentication, log in on the way to any page.
+      boolean isLoginPage = AbstractAuthenticationProcessingFilter.class.isAssignableFrom(filter);
+      if (isLoginPage && origin == Origin.THIS_REQUEST) origin = Origin.LOGIN_FILTER;
     }
   }
 
@@ -289,7 +294,8 @@ final class RequestLogins {
       return new SessionState(List.of(login), 0, cookie == null ? 0 : RememberMe.durationS(cookie));
     }
     var administrator = Users.administratorOf(authentication);
-    if (administrator == null && (chain.isEmpty() || origin == Origin.LOGIN_FILTER)) {
+    boolean isSuccessHandler = origin == Origin.LOGIN_FILTER && request.getAttribute(DISPATCHED) == null;
+    if (administrator == null && (chain.isEmpty() || isSuccessHandler)) {
       chain.forEach(records::logOut);
       return freshState(user, ttlS);
     }
