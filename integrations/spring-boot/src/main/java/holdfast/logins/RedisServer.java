@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
+import io.lettuce.core.SslVerifyMode;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.codec.ByteArrayCodec;
@@ -116,13 +117,14 @@ final class RedisServer implements Server {
     static Server connect(RedisSettings settings, ObjectProvider<SslBundles> bundles) {
       var uri = settings.url() == null ? uriOf(settings) : parse(settings.url());
       if (settings.ssl().isOn()) uri.setSsl(true);
+      if (!settings.ssl().verifyHostname()) uri.setVerifyPeer(SslVerifyMode.CA);
       var timeout = Objects.requireNonNullElse(settings.timeout(), TIMEOUT);
       var client = LettuceClientConfiguration.builder().apply(uri).commandTimeout(timeout);
       var single = (RedisStandaloneConfiguration) LettuceConnectionFactory.createRedisConfiguration(uri);
       var nodes = settings.cluster().nodes();
       var options = nodes.isEmpty() ? ClientOptions.builder() : ClusterClientOptions.builder();
       options.timeoutOptions(TimeoutOptions.enabled());
-      if (uri.isSsl() && settings.ssl().bundle() != null) {
+      if (uri.isSsl() && StringUtils.hasLength(settings.ssl().bundle())) {
         var managers = bundles.getObject().getBundle(settings.ssl().bundle()).getManagers();
         var ssl = SslOptions.builder().keyManager(managers.getKeyManagerFactory());
         options.sslOptions(ssl.trustManager(managers.getTrustManagerFactory()).build());

@@ -22,7 +22,7 @@ record RedisSettings(
     @DefaultValue Ssl ssl,
     @DefaultValue Cluster cluster) {
 
-  record Ssl(@Nullable Boolean enabled, @Nullable String bundle) {
+  record Ssl(@Nullable Boolean enabled, @Nullable String bundle, @DefaultValue("true") boolean verifyHostname) {
     boolean isOn() {
       return enabled == null ? bundle != null : enabled;
     }
@@ -31,10 +31,14 @@ record RedisSettings(
   record Cluster(@DefaultValue List<String> nodes) {}
 
   static RedisSettings in(Environment environment) {
-    if (environment.containsProperty("spring.data.redis.sentinel.master")) {
-      throw new LoginsException("spring.data.redis.sentinel needs the dependency spring-boot-starter-data-redis.");
+    var binder = Binder.get(environment);
+    // If these were ignored, the token would go to the default address.
+    for (var name : List.of("spring.data.redis.sentinel.master", "spring.data.redis.masterreplica.nodes")) {
+      if (binder.bind(name, String[].class).isBound()) {
+        throw new LoginsException(name + " needs the dependency spring-boot-starter-data-redis.");
+      }
     }
-    return Binder.get(environment).bindOrCreate("spring.data.redis", RedisSettings.class);
+    return binder.bindOrCreate("spring.data.redis", RedisSettings.class);
   }
 
   /** Omits the URL and the password, which contain the token. */

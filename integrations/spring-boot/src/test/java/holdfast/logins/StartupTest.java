@@ -3,6 +3,7 @@ package holdfast.logins;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.test.util.ReflectionTestUtils.getField;
 
+import io.lettuce.core.SslVerifyMode;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
@@ -74,6 +75,7 @@ class StartupTest {
     Map.of(
         "", "localhost:6379/0 null:null false []",
         "host=proxy port=1 database=2 password=s3cret ssl.enabled=true", "proxy:1/2 null:s3cret true []",
+        "ssl.enabled=true ssl.bundle=", "localhost:6379/0 null:null true []",
         "url=rediss://app:s3cret@proxy:1/2", "proxy:1/2 app:s3cret true []",
         "cluster.nodes=proxy:1 password=s3cret", "localhost:6379/0 null:s3cret false [proxy:1]")
         .forEach((settings, expected) -> new ApplicationContextRunner()
@@ -89,6 +91,27 @@ class StartupTest {
                   factory.getHostName(), factory.getPort(), factory.getDatabase(), username, factory.getPassword(),
                   factory.isUseSsl(), cluster == null ? List.of() : cluster.getClusterNodes())).isEqualTo(expected);
             }));
+  }
+
+  @Test
+  void verifiesTheHostsNameUnlessToldNotTo() {
+    Map.of("ssl.enabled=true", SslVerifyMode.FULL, "ssl.verify-hostname=false", SslVerifyMode.CA)
+        .forEach((setting, expected) -> new ApplicationContextRunner().withConfiguration(STARTER)
+            .withPropertyValues("holdfast.logins.prefix=shop:", "spring.data.redis.url=rediss://proxy:1")
+            .withPropertyValues("spring.data.redis." + setting)
+            .run(context -> {
+              var factory = (LettuceConnectionFactory) getField(context.getBean(Server.class), "factory");
+              assertThat(factory.getClientConfiguration().getVerifyMode()).isEqualTo(expected);
+            }));
+  }
+
+  @Test
+  void refusesAddressesThatNeedThatSupport() {
+    for (var setting : List.of("sentinel.master=main", "masterreplica.nodes=proxy:1", "masterreplica.nodes[0]=a:1")) {
+      new ApplicationContextRunner().withConfiguration(STARTER)
+          .withPropertyValues("holdfast.logins.prefix=shop:", "spring.data.redis." + setting)
+          .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("starter-data-redis"));
+    }
   }
 
   @Test
