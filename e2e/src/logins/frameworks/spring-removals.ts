@@ -46,9 +46,9 @@ export const springRemovals: readonly Removal[] = [
     'loaded.chain().stream().skip(Math.max(0, loaded.chain().size() - 1))',
   ),
   removal('rule-9', 'hiding the user of a failed request', LOGINS, 'hasFailed = true;', ''),
-  removal('rule-10', 'cleaning headers', 'Records', '"agent", cleaned(agent)', '"agent", Objects.toString(agent, "")'),
+  removal('rule-10', 'cleaning headers', 'Records', '"agent", cleaned(agent)', '"agent", agent == null ? "" : agent'),
   removal('relogin', 'the ended login', LOGINS, 'state.current() == null ? ended : state', 'state'),
-  removal('ended-request', 'a second check', LOGINS, 'if (!exists) throw refusal(login);', ''),
+  removal('ended-request', 'a second check', LOGINS, 'if (!exists(login)) throw refusal(login);', ''),
   removal('rule-13', 'pending records', 'Records', '"MACHINE" : "PENDING"', '"MACHINE" : null'),
   removal('rule-11', 'refusing old logins', LOGINS, 'if (records.exists(old))', 'if (true)'),
 ];

@@ -40,6 +40,8 @@ public class HoldfastLogins {
 
   /** Logs out any user everywhere in this application, as after a password reset. Returns the number of devices. */
   public long endAll(String user) {
+    var logins = LoginsFilter.current();
+    if (logins != null) logins.beforeEndAll(user);
     return records.endAll(user);
   }
 

@@ -131,12 +131,11 @@ public class HoldfastLoginsAutoConfiguration {
     }
 
     @Bean
-    ApplicationListener<InteractiveAuthenticationSuccessEvent> holdfastLoginListener(
-        FilterRegistrationBean<LoginsFilter> registration) {
+    ApplicationListener<InteractiveAuthenticationSuccessEvent> holdfastLoginListener() {
       return new ApplicationListener<>() {
         @Override
         public void onApplicationEvent(InteractiveAuthenticationSuccessEvent event) {
-          var logins = registration.getFilter().current();
+          var logins = LoginsFilter.current();
           if (logins != null) logins.onFilterLogin(event.getAuthentication(), event.getGeneratedBy());
         }
 

@@ -26,13 +26,13 @@ import org.springframework.security.web.util.OnCommittedResponseWrapper;
 /** Runs between Spring Session's filter and Spring Security's, admits each request, and watches its session. */
 final class LoginsFilter implements Filter {
   private static final String ATTRIBUTE = RequestLogins.class.getName();
+  private static final ThreadLocal<RequestLogins> CURRENT = new ThreadLocal<>();
   /** Spring Session's filter has HIGHEST_PRECEDENCE + 50, and Spring Security's has -100. */
   private static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 100;
 
   private final Records records;
   private final Supplier<SecurityContextHolderStrategy> holder;
   private final Supplier<List<RememberMe>> rememberMes;
-  private final ThreadLocal<RequestLogins> current = new ThreadLocal<>();
   private final AtomicBoolean hasReported = new AtomicBoolean();
 
   LoginsFilter(
@@ -53,9 +53,9 @@ final class LoginsFilter implements Filter {
     return (RequestLogins) request.getAttribute(ATTRIBUTE);
   }
 
-  /** The logins of the request that this thread serves, for events, which carry no request. */
-  @Nullable RequestLogins current() {
-    return current.get();
+  /** The logins of the request that this thread serves, for events and calls that carry no request. */
+  static @Nullable RequestLogins current() {
+    return CURRENT.get();
   }
 
   void reportUnseenLogin() {
@@ -80,11 +80,11 @@ final class LoginsFilter implements Filter {
     if (logins.hasFailed() && request.getDispatcherType() == DispatcherType.ERROR) {
       response = new FailedResponse(response);
     }
-    current.set(logins);
+    CURRENT.set(logins);
     try {
       chain.doFilter(new WatchedRequest(request, logins), new WatchedResponse(response, logins));
     } finally {
-      current.remove();
+      CURRENT.remove();
       logins.settle();
     }
     if (logins.hasUnsavedLogin()) reportUnseenLogin();

@@ -7,7 +7,9 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -51,6 +53,8 @@ final class RequestLogins {
   private SessionState state = SessionState.ANONYMOUS;
   /** The login that somebody else ended while this request ran. Only credentials replace it. */
   private SessionState ended = SessionState.ANONYMOUS;
+  /** Those of the request's logins that it has ended itself, through {@link HoldfastLogins#endAll}. */
+  private final Set<Login> endedByItself = new HashSet<>();
   /** The session ID that somebody else may know. */
   private @Nullable String loadedId;
   /** The login of the "remember me" cookies, if the session has none, and its record exists. */
@@ -147,11 +151,17 @@ final class RequestLogins {
     isLeaving = false;
     failingClosed(() -> {
       for (var login : logins) {
-        if (!records.logOut(login)) ended = new SessionState(logins, 0, state.ttlS());
+        boolean hadEnded = !records.logOut(login) && !endedByItself.contains(login);
+        if (hadEnded) ended = new SessionState(logins, 0, state.ttlS());
       }
     });
     state = SessionState.ANONYMOUS;
     remembered = null;
+  }
+
+  /** A request that ends its own login, as at a change of the password, may log out and in again. */
+  void beforeEndAll(String user) {
+    state.chain().stream().filter(login -> login.user().equals(user) && exists(login)).forEach(endedByItself::add);
   }
 
   /** Requests share a container's session object, so one with a replaced secret could otherwise get the new ID. */
@@ -363,10 +373,13 @@ final class RequestLogins {
   /** Refuses the request unless these of its records still exist. */
   private void recheck(List<Login> logins) {
     for (var login : logins) {
-      // A check by the request that has logged in must not count as the browser's return.
-      boolean exists = origin == Origin.EARLIER_REQUEST ? records.exists(login) : records.setTtl(login, state.ttlS());
-      if (!exists) throw refusal(login);
+      if (!exists(login)) throw refusal(login);
     }
+  }
+
+  /** A check by the request that has logged in must not count as the browser's return. */
+  private boolean exists(Login login) {
+    return origin == Origin.EARLIER_REQUEST ? records.exists(login) : records.setTtl(login, state.ttlS());
   }
 
   private InsufficientAuthenticationException refusal(Login gone) {

@@ -57,7 +57,7 @@ final class WatchedSession implements HttpSession {
   public void setMaxInactiveInterval(int seconds) {
     session.setMaxInactiveInterval(seconds);
     // An application can keep a session beyond its request, whose objects the container then reuses.
-    if (filter.current() == logins) logins.onTimeoutChange(session);
+    if (LoginsFilter.current() == logins) logins.onTimeoutChange(session);
   }
 
   @Override

@@ -8,13 +8,18 @@ import static org.springframework.test.web.servlet.request.MockMvcRequestBuilder
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
 
 import jakarta.servlet.DispatcherType;
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
 import jakarta.servlet.http.Cookie;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -25,6 +30,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.annotation.Order;
 import org.springframework.http.HttpStatus;
@@ -35,15 +41,19 @@ import org.springframework.security.authentication.InsufficientAuthenticationExc
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.http.SessionCreationPolicy;
+import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.test.context.support.WithMockUser;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.authentication.AbstractAuthenticationProcessingFilter;
+import org.springframework.security.web.authentication.AnonymousAuthenticationFilter;
 import org.springframework.security.web.authentication.Http403ForbiddenEntryPoint;
 import org.springframework.security.web.authentication.HttpStatusEntryPoint;
 import org.springframework.security.web.authentication.LoginUrlAuthenticationEntryPoint;
+import org.springframework.security.web.authentication.preauth.RequestHeaderAuthenticationFilter;
 import org.springframework.security.web.authentication.rememberme.InMemoryTokenRepositoryImpl;
 import org.springframework.security.web.context.HttpSessionSecurityContextRepository;
 import org.springframework.test.web.servlet.MockMvc;
@@ -108,6 +118,27 @@ class LoginsTest {
           .build();
     }
 
+    /** These filters log in and let the request continue, to a filter or a controller that changes the user. */
+    @Bean
+    @Order(4)
+    SecurityFilterChain continuing(HttpSecurity http, ApplicationEventPublisher events) {
+      var gateway = new RequestHeaderAuthenticationFilter();
+      gateway.setExceptionIfHeaderMissing(false);
+      gateway.setAuthenticationManager(given -> new TestingAuthenticationToken(given.getName(), "", "ROLE_USER"));
+      gateway.setApplicationEventPublisher(events);
+      var token = new TokenFilter();
+      token.setApplicationEventPublisher(events);
+      Filter switching = (request, response, chain) -> {
+        if (request.getParameter("early") != null) become((HttpServletRequest) request);
+        chain.doFilter(request, response);
+      };
+      return http.securityMatcher("/continuing/**")
+          .addFilter(gateway)
+          .addFilterBefore(token, AnonymousAuthenticationFilter.class)
+          .addFilterAfter(switching, AnonymousAuthenticationFilter.class)
+          .build();
+    }
+
     @Bean
     SecurityFilterChain pages(HttpSecurity http) {
       return http.formLogin(form -> {})
@@ -134,10 +165,20 @@ class LoginsTest {
       become(request);
     }
 
-    @GetMapping("/api/become")
+    @GetMapping({"/become", "/api/become", "/continuing/become"})
     void become(HttpServletRequest request) {
       var authentication = new TestingAuthenticationToken(request.getParameter("user"), "", "ROLE_USER");
       request.getSession().setAttribute("SPRING_SECURITY_CONTEXT", new SecurityContextImpl(authentication));
+    }
+
+    /** With the parameter "deleted", somebody else first ends the user's logins. */
+    @GetMapping("/reset")
+    void reset(HttpServletRequest request) throws Exception {
+      var user = request.getRemoteUser();
+      if (request.getParameter("deleted") != null) CompletableFuture.runAsync(() -> logins.endAll(user)).get();
+      logins.endAll(user);
+      request.logout();
+      become(request);
     }
 
     @GetMapping("/leave")
@@ -148,6 +189,28 @@ class LoginsTest {
     @GetMapping("/others")
     void others(HttpServletRequest request) {
       logins.endOthers(request);
+    }
+  }
+
+  private static final class TokenFilter extends AbstractAuthenticationProcessingFilter {
+    TokenFilter() {
+      super(request -> request.getHeader("Token") != null);
+      setAuthenticationManager(given -> given);
+      setAuthenticationSuccessHandler((request, response, user) -> {});
+      setSecurityContextRepository(new HttpSessionSecurityContextRepository());
+    }
+
+    @Override
+    public Authentication attemptAuthentication(HttpServletRequest request, HttpServletResponse response) {
+      return new TestingAuthenticationToken(request.getHeader("Token"), "", "ROLE_USER");
+    }
+
+    @Override
+    protected void successfulAuthentication(
+        HttpServletRequest request, HttpServletResponse response, FilterChain chain, Authentication user)
+        throws IOException, ServletException {
+      super.successfulAuthentication(request, response, chain, user);
+      chain.doFilter(request, response);
     }
   }
 
@@ -266,9 +329,28 @@ class LoginsTest {
   }
 
   @Test
-  void takesAnotherUserInARequestWithHttpBasicForAnImpersonation() throws Exception {
-    new Browser().send(get("/api/become").param("user", "ida").with(httpBasic("root", "secret")));
-    assertThat(logins.devicesOf("ida")).map(Device::kind).containsExactly(Device.Kind.IMPERSONATION);
+  void takesAnotherUserLaterInTheRequestOfALoginForAnImpersonation() throws Exception {
+    assertImpersonates("ida", new Browser(), get("/api/become").with(httpBasic("root", "secret")));
+    assertImpersonates("jo", new Browser().logIn("root").restarted(), get("/become"));
+    assertImpersonates("kim", new Browser(), get("/continuing/become").header("SM_USER", "root"));
+    assertImpersonates("lee", new Browser(), get("/continuing/become?early=1").header("SM_USER", "root"));
+    assertImpersonates("max", new Browser(), get("/continuing/become").header("Token", "root"));
+  }
+
+  private void assertImpersonates(String user, Browser desk, MockHttpServletRequestBuilder request) throws Exception {
+    desk.send(request.param("user", user));
+    assertThat(logins.devicesOf(user)).as(user).map(Device::kind).containsExactly(Device.Kind.IMPERSONATION);
+    logins.endAll("root");
+    assertThat(desk.page()).isEqualTo("nobody");
+  }
+
+  @Test
+  void logsInAgainAfterEndingItsOwnLoginUnlessThatHadEnded() throws Exception {
+    var laptop = new Browser().logIn("ned");
+    laptop.send(get("/reset?user=ned"));
+    assertThat(laptop.page()).isEqualTo("ned on 1");
+    laptop.send(get("/reset?user=ned&deleted=1"));
+    assertThat(laptop.page()).isEqualTo("nobody");
   }
 
   @Test
