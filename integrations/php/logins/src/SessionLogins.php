@@ -99,8 +99,11 @@ abstract class SessionLogins
     /** Ends all logins of any user, and returns their number. It needs no request. */
     public function endAll(mixed $user): int
     {
-        $count = $this->records->endAll($user = Login::userOf($user));
-        if (in_array($user, array_column($this->chain, 'user'), true)) {
+        $user = Login::userOf($user);
+        // The request may log in again afterwards, unless somebody else had already ended its login.
+        $isOwn = in_array($user, array_column($this->chain, 'user'), true) && $this->recheck($this->chain);
+        $count = $this->records->endAll($user);
+        if ($isOwn) {
             $this->forget();
         }
 

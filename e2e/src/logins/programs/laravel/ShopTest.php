@@ -132,6 +132,21 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertSame('ann', $this->visit('laptop', '/')['user']);
     }
 
+    public function testLoginAfterEndingAllOwnLoginsUnlessTheyHadEnded(): void
+    {
+        Route::get('/end/all/again', function () {
+            $user = Auth::user();
+            if (request('deleted')) app(Holdfast\Laravel\Guards::class)->records('web')->endAll('1');
+            Logins::endAll(1);
+            Auth::login($user);
+        })->middleware('web');
+        $this->visit('desk', '/login/ann?password=secret');
+        foreach (['' => 'ann', '?deleted=1' => null] as $query => $user) {
+            $this->visit('desk', "/end/all/again$query")->assertOk();
+            $this->assertSame($user, $this->visit('desk', '/')['user']);
+        }
+    }
+
     public function testTransitionWithoutAccounts(): void
     {
         User::query()->delete();
