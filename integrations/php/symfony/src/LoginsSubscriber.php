@@ -5,6 +5,7 @@ declare(strict_types=1);
 namespace Holdfast\Symfony;
 
 use Symfony\Component\EventDispatcher\EventSubscriberInterface;
+use Symfony\Component\HttpFoundation\Request;
 use Symfony\Component\HttpKernel\Event\RequestEvent;
 use Symfony\Component\HttpKernel\Event\ResponseEvent;
 use Symfony\Component\HttpKernel\KernelEvents;
@@ -13,10 +14,12 @@ use Symfony\Component\Security\Http\Authenticator\AccessTokenAuthenticator;
 use Symfony\Component\Security\Http\Authenticator\AuthenticatorInterface;
 use Symfony\Component\Security\Http\Authenticator\Debug\TraceableAuthenticator;
 use Symfony\Component\Security\Http\Authenticator\InteractiveAuthenticatorInterface;
+use Symfony\Component\Security\Http\Authenticator\Passport\Badge\UserBadge;
 use Symfony\Component\Security\Http\Event\AuthenticationTokenCreatedEvent;
 use Symfony\Component\Security\Http\Event\CheckPassportEvent;
 use Symfony\Component\Security\Http\Event\LoginSuccessEvent;
 use Symfony\Component\Security\Http\Event\LogoutEvent;
+use Throwable;
 use WeakMap;
 
 /** @internal */
@@ -114,21 +117,41 @@ final class LoginsSubscriber implements EventSubscriberInterface
         }
 
         return $event->getResponse() === null
-            && ($authenticator instanceof AccessTokenAuthenticator || self::needsHeader($authenticator, $event));
+            && ($authenticator instanceof AccessTokenAuthenticator || self::usedHeader($authenticator, $event));
     }
 
-    /** A browser also sends `Authorization` for other reasons, such as a web server's own password protection. */
-    private static function needsHeader(AuthenticatorInterface $authenticator, LoginSuccessEvent $event): bool
+    /**
+     * Whether the credentials were in the header `Authorization`. A browser also sends it for other reasons, such as a
+     * web server's own password protection. In doubt, it counts as a token, which must not get a session.
+     */
+    private static function usedHeader(AuthenticatorInterface $authenticator, LoginSuccessEvent $event): bool
     {
-        if (!$event->getRequest()->headers->has('Authorization')) {
+        $request = $event->getRequest();
+        if (!$request->headers->has('Authorization')) {
             return false;
         }
-        $without = clone $event->getRequest();
+        $without = clone $request;
         foreach (self::AUTHORIZATION as $name) {
             $without->headers->remove($name);
             $without->server->remove($name);
         }
+        if (!self::supports($authenticator, $without)) {
+            return true;
+        }
+        $needsParameter = !self::supports($authenticator, $without->duplicate(query: [], request: []));
+        $user = $event->getPassport()->getBadge(UserBadge::class)?->getUserIdentifier();
+        $namesAnotherUser = $request->getUser() !== null && $request->getUser() !== $user;
 
-        return $authenticator->supports($without) === false;
+        return !$needsParameter && !$namesAnotherUser;
+    }
+
+    /** An authenticator may throw at a request that its own clients never send. */
+    private static function supports(AuthenticatorInterface $authenticator, Request $request): bool
+    {
+        try {
+            return $authenticator->supports($request) !== false;
+        } catch (Throwable) {
+            return false;
+        }
     }
 }

@@ -91,15 +91,26 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->assertNull($this->visit($browser, '/')['user']);
     }
 
-    public function testOnlyAnAuthenticatorThatNeedsTheHeaderIsStateless(): void
+    public function testOnlyALoginByTheHeaderIsStateless(): void
     {
-        // A web server's own password protection makes a browser send the first header with every request.
-        foreach ([['/?link=gil', 'Basic c2l0ZTpzaXRl', 'gil'], ['/', 'Own gil', null]] as [$path, $header, $later]) {
+        // A web server's own password protection makes a browser send this header with every request.
+        $site = 'Basic ' . base64_encode('site:secret');
+        $cases = [
+            'a link' => ['/?link=gil', $site, [], 'gil'],
+            'a link beside a token' => ['/?link=gil', 'Other token', [], 'gil'],
+            'a login that supports() does not tell apart' => ['/', $site, ['HTTP_ALWAYS' => '1', 'HTTP_LINK_FOR' => 'gil'], 'gil'],
+            'a token' => ['/', 'Own gil', [], null],
+            'a token that supports() ignores' => ['/', 'Own gil', ['HTTP_ALWAYS' => '1'], null],
+            'HTTP Basic that supports() ignores' => ['/', 'Basic ' . base64_encode('gil:secret'), ['HTTP_ALWAYS' => '1'], null],
+            'a token without which supports() throws' => ['/', 'Own gil', ['HTTP_STRICT' => '1'], null],
+        ];
+        $found = [];
+        foreach ($cases as $name => [$path, $header, $server]) {
             $browser = $this->browser();
-            $browser->request('GET', $path, server: ['HTTP_AUTHORIZATION' => $header]);
-            $this->assertSame('gil', json_decode($browser->getResponse()->getContent())->user);
-            $this->assertSame($later, $this->visit($browser, '/')['user'], $header);
+            $browser->request('GET', $path, server: ['HTTP_AUTHORIZATION' => $header, ...$server]);
+            $found[$name] = [json_decode($browser->getResponse()->getContent())->user ?? null, $this->visit($browser, '/')['user']];
         }
+        $this->assertSame(array_map(fn (array $case) => ['gil', $case[3]], $cases), $found);
     }
 
     public function testTransitionWithoutAccounts(): void

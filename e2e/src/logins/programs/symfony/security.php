@@ -73,17 +73,20 @@ class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
     }
 }
 
-/** Logs in by a link, or by a header of its own scheme, and lets the request continue. */
+/** Logs in by a link, or by a header, and lets the request continue. */
 class OwnAuthenticator extends Symfony\Component\Security\Http\Authenticator\AbstractAuthenticator
 {
     public function supports(Request $request): bool
     {
-        return $request->query->has('link') || str_starts_with($request->headers->get('Authorization', ''), 'Own ');
+        if ($request->headers->has('Strict') && !$request->headers->has('Authorization')) throw new AuthenticationException();
+        return $request->query->has('link') || $request->headers->has('Always')
+            || str_starts_with($request->headers->get('Authorization', ''), 'Own ');
     }
 
     public function authenticate(Request $request): SelfValidatingPassport
     {
-        return new SelfValidatingPassport(new UserBadge($request->query->get('link') ?? substr($request->headers->get('Authorization'), 4)));
+        $name = $request->query->get('link') ?? $request->headers->get('Link-For') ?? $request->getUser();
+        return new SelfValidatingPassport(new UserBadge($name ?? substr($request->headers->get('Authorization'), 4)));
     }
 
     public function onAuthenticationSuccess(Request $request, TokenInterface $token, string $firewallName): ?Response
