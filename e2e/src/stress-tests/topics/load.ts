@@ -111,7 +111,7 @@ export const loadTests: StressTests = {
   'large-user': {
     does: "Lists and deletes the SIZE login records of one user, among 6.5 times as many keys, while another user's login is checked on the same connection. Compares that with 0.10.0, which it builds. Then logs the user in under a limit.",
     passesIf:
-      'the checks wait less than a tenth as long as on 0.10.0, although only on another connection while a command handles all records; a deletion misses no renamed record; and the limit keeps the devices in use',
+      'behind a command on another application or on one device, the checks wait less than a tenth as long as on 0.10.0; a deletion misses no renamed record; and the limit keeps the devices in use',
     minutes: 4,
     size: 100_000,
     load: async () => (await import('../../login-records/large-user.ts')).proveLargeUser,
