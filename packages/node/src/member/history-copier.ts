@@ -25,6 +25,8 @@ export class HistoryCopier {
   readonly #ports: HistoryCopierPorts;
   #timer: Timer | undefined;
   #isClosed = false;
+  /** The batches that were copied since the log last said that a copy has finished. */
+  #unreportedBatches = 0;
   #lastAttempt: { readonly history: SessionHistory; readonly atMs: number; readonly pauseMs: number } | undefined;
 
   constructor(ports: HistoryCopierPorts) {
@@ -47,19 +49,24 @@ export class HistoryCopier {
     const history = this.#ports.history();
     const last = this.#lastAttempt?.history === history ? this.#lastAttempt : undefined;
     if (!history.hasGaps || (last !== undefined && clock.monotonicMs() < last.atMs + last.pauseMs)) return;
-    let batches = 0;
+    let haveAllAnswered = true;
     for (const nodeId of peers()) {
       try {
-        batches += await history.fillGaps(async (request) => {
+        this.#unreportedBatches += await history.fillGaps(async (request) => {
           const { batch } = await this.#ports.queries.query(nodeId, { kind: 'history-pages', ...request });
           return this.#isClosed || this.#ports.history() !== history ? null : batch;
         });
       } catch (error) {
+        haveAllAnswered = false;
         // A member of release 0.10.0 refuses the query.
         log('debug', 'failed to copy the history of ended sessions', { nodeId, problem: problemOf(error) });
       }
     }
-    if (batches > 0) log('info', 'copied the history of ended sessions from other members');
+    // An operator waits for this line before removing a member, and one that has not answered may have the rest.
+    if (this.#unreportedBatches > 0 && (haveAllAnswered || !history.hasGaps)) {
+      log('info', 'copied the history of ended sessions from other members');
+      this.#unreportedBatches = 0;
+    }
     const pauseMs = last === undefined ? POLL_MS : Math.min(2 * last.pauseMs, RETRY_MS_MAX);
     this.#lastAttempt = { history, atMs: clock.monotonicMs(), pauseMs };
   }

@@ -1,0 +1,71 @@
+// Tier: short
+import assert from 'node:assert/strict';
+import { sinceVersion } from '@holdfast/protocol';
+import { type CopyRequest, SessionMachine } from '@holdfast/sessions';
+import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
+import { each, openAtVersion, options, store, takeSnapshot } from '../../sessions/test/harness.ts';
+import { TinyEngine } from '../../sessions/test/tiny-engine.ts';
+import { HistoryCopier, type HistoryCopierPorts } from '../src/member/history-copier.ts';
+
+const history = { retentionMs: 1_000_000, sizeBytesMax: 1_048_576 };
+const logout = (id: string) => [store(id, { user: 'ann' }), { type: 'delete' as const, ids: [id] }];
+
+async function joinedTo(source: SessionMachine): Promise<SessionMachine> {
+  const { chunks } = await takeSnapshot(source);
+  return SessionMachine.install(new TinyEngine(), each(chunks), { ...options, history });
+}
+
+describe('the log line that says that the history was copied', () => {
+  let clock: ManualClock;
+  let reports: number;
+  /** It has applied every entry. */
+  let oldest: SessionMachine;
+  /** It lacks the first ending. */
+  let newer: SessionMachine;
+  /** An undefined member refuses the query, as one of release 0.10.0 does. */
+  let members: (SessionMachine | undefined)[];
+
+  beforeEach(async () => {
+    const driven = await openAtVersion(sinceVersion.policies, { history });
+    oldest = driven.machine;
+    driven.applyAll(10, logout('a'));
+    newer = await joinedTo(oldest);
+    driven.applyAll(20, logout('b'));
+    newer.apply(driven.log.entries.at(-1) ?? assert.fail());
+    const joined = await joinedTo(oldest);
+    const query = async (nodeId: number, request: CopyRequest) => ({
+      batch: (members[nodeId - 1] ?? assert.fail('the query is unknown')).history.batchFor(request),
+    });
+    clock = new ManualClock();
+    reports = 0;
+    new HistoryCopier({
+      clock,
+      log: (level) => {
+        if (level === 'info') reports += 1;
+      },
+      history: () => joined.history,
+      queries: { query, handle: () => {} } as unknown as HistoryCopierPorts['queries'],
+      peers: () => [1, 2],
+    }).start();
+  });
+
+  async function reportsWith(...present: typeof members): Promise<number> {
+    members = present;
+    await clock.pass(20_000);
+    return reports;
+  }
+
+  it('waits for a member that refuses the query, and may have the rest', async () => {
+    assert.equal(await reportsWith(undefined, newer), 0);
+    assert.equal(await reportsWith(oldest, newer), 1);
+  });
+
+  it('appears once it is known that no member has the rest', async () => {
+    assert.equal(await reportsWith(undefined, newer), 0);
+    assert.equal(await reportsWith(newer, newer), 1);
+  });
+
+  it('does not wait if no gap remains', async () => {
+    assert.equal(await reportsWith(undefined, oldest), 1);
+  });
+});
