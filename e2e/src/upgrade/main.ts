@@ -32,7 +32,7 @@ const fixtures: Readonly<Record<number, string>> = {
   8: 'eighth-release',
 };
 
-assert.ok(isPrevious, 'only version 0.9.0 can be upgraded node by node: use the stress test full-stop');
+assert.ok(isPrevious, 'only version 0.10.0 can be upgraded node by node: use the stress test full-stop');
 const versions = [PREVIOUS_VERSION, ...Object.keys(fixtures).map(Number).reverse()];
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,

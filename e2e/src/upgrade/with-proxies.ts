@@ -1,4 +1,4 @@
-/** Follows docs/operating/upgrading.md from 0.9.0 and back, with a writer on a proxy of each release. */
+/** Follows docs/operating/upgrading.md from 0.10.0 and back, with a writer on a proxy of each release. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -93,7 +93,7 @@ export async function upgradesWithProxies(): Promise<void> {
   await cluster.settle();
   const nodes = await leaderLast();
   for (const node of nodes) {
-    // The leader is killed under load, so that 0.9.0 replays a log that this release wrote.
+    // The leader is killed under load, so that 0.10.0 replays a log that this release wrote.
     if (node === nodes.at(-1)) await node.kill();
     else await processes.run('drain', node.name, '--timeout', '1m').then(() => node.stop());
     await succeed('downgrade', '--data', node.dataDirectory);
@@ -103,7 +103,7 @@ export async function upgradesWithProxies(): Promise<void> {
   await early.runRelease();
   await cluster.settle();
   await runReleased('check', ...nodeFlags);
-  await verify('rollback, also after a kill, and the check of 0.9.0 passes', '0.9.0');
+  await verify('rollback, also after a kill, and the check of 0.10.0 passes', '0.10.0');
 
   await early.upgrade();
   for (const node of await leaderLast()) {

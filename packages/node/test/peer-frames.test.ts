@@ -1,5 +1,5 @@
 /**
- * The fixtures are the output of the encoders of releases 0.6.0 to 0.9.0, which agree, for the values below. Only a
+ * The fixtures are the output of the encoders of releases 0.6.0 to 0.10.0, which agree, for the values below. Only a
  * release may record them.
  */
 import assert from 'node:assert/strict';
@@ -76,7 +76,7 @@ function checkQuery<K extends QueryKind>(
   check<ResponseOf<K>>(`${name} response`, queryMethods[kind].response, response);
 }
 
-describe('peer frames have the bytes of 0.6.0 to 0.9.0, and may gain fields', () => {
+describe('peer frames have the bytes of 0.6.0 to 0.10.0, and may gain fields', () => {
   check('join hello', joinHandshake.request, { challenge: filled(32, 1), hasToken: true, useNextSecret: false });
   check('join hello, next secret', joinHandshake.request, {
     challenge: filled(32, 1),

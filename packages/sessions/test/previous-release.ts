@@ -8,8 +8,8 @@ import type { withThresholds } from '@holdfast/base';
 import { build } from 'esbuild';
 import type { SessionMachine } from '../src/index.ts';
 
-/** Release 0.9.0. */
-export const previousCommit = '25542c6183908b2679912192c15bed0e0520852a';
+/** Release 0.10.0. */
+export const previousCommit = 'bd2473566ee14833cde18d8daf113c29f1eefd9c';
 const packages = ['base', 'protocol', 'raft', 'sessions', 'storage', 'tables'];
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
