@@ -1,5 +1,6 @@
 """What the conformance test cannot see over HTTP. These tests use the stand-in, as an application's own tests would."""
 
+import logging
 from datetime import timedelta
 from unittest import TestCase
 from unittest.mock import patch
@@ -58,6 +59,31 @@ class FlaskTest(TestCase):
     def end_all(self, name):
         with self.app.app_context():
             return logins.end_all_devices(name)
+
+    def log_users(self):
+        """Adds the current user to each of the package's log entries, and returns the list of those users."""
+        logger, users = logging.getLogger("holdfast_logins"), []
+        handler = logging.Handler()
+        handler.addFilter(lambda _: users.append(current_user.get_id()))
+        logger.addHandler(handler)
+        self.addCleanup(logger.removeHandler, handler)
+        self.addCleanup(logger.setLevel, logger.level)
+        logger.setLevel(logging.INFO)
+        return users
+
+    def test_a_log_that_names_the_user_does_not_admit_an_ended_login(self):
+        with_session, remembered = self.logged_in("ann"), self.logged_in("ann", remember=True)
+        remembered.delete_cookie("session")
+        self.end_all("ann")
+        users = self.log_users()
+        self.assertEqual([self.visit(with_session), self.visit(remembered)], ["", ""])
+        self.assertEqual(users, [None, None])
+
+    def test_a_token_works_beside_an_ended_login(self):
+        client = self.logged_in("ann")
+        self.end_all("ann")
+        self.app.login_manager.request_loader(lambda _: Account("bob"))
+        self.assertEqual(self.visit(client), "bob")
 
     def test_the_test_client_of_flask_login_works(self):
         self.assertEqual(self.visit(self.app.test_client(user=Account("ann"))), "ann")

@@ -8,8 +8,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 import flask_login
-from flask import Flask, Response, current_app, request, request_finished, request_started, session
+from flask import Flask, Response, current_app, g, request, request_finished, request_started, session
 from flask_login.config import SESSION_KEYS
+from werkzeug.local import LocalProxy
 
 from .._errors import NotLoggedInError
 from .._login import SESSION_FIELD, Login
@@ -129,11 +130,26 @@ def _note_session() -> None:
         state.is_noted, state.fields_before = True, {name: session[name] for name in LOGIN_FIELDS if name in session}
 
 
+@contextmanager
+def _anonymously() -> Iterator[None]:
+    """A log's filter may ask for `current_user` during the check, and Flask-Login would load and keep that user."""
+    loaded = g.get("_login_user")
+    g._login_user = LocalProxy(lambda: login_manager().anonymous_user())
+    try:
+        yield
+    finally:
+        del g._login_user
+        if loaded is not None:
+            g._login_user = loaded
+
+
 def _check(login: Login, has_session: bool) -> bool:
     state = request_state()
     if login != state.login:
         state.login, state.has_kept_expiry = None, has_session and not is_renewed_by_every_request()
-        if not get_logins().admit(login, keeps_expiry=state.has_kept_expiry):
+        with _anonymously():
+            is_admitted = get_logins().admit(login, keeps_expiry=state.has_kept_expiry)
+        if not is_admitted:
             _refuse()
             return False
     state.login, state.ends_if_cleared = login, has_session
