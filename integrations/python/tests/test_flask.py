@@ -2,6 +2,7 @@
 
 import logging
 from datetime import timedelta
+from threading import Thread
 from unittest import TestCase
 from unittest.mock import patch
 
@@ -84,6 +85,14 @@ class FlaskTest(TestCase):
         self.end_all("ann")
         self.app.login_manager.request_loader(lambda _: Account("bob"))
         self.assertEqual(self.visit(client), "bob")
+
+    def test_a_log_that_names_the_user_does_not_block_the_first_request(self):
+        self.app.config.update(TESTING=False, DEBUG=True)
+        users = self.log_users()
+        request = Thread(target=self.visit, args=[self.app.test_client()], daemon=True)
+        request.start()
+        request.join(20)
+        self.assertEqual(users, [None])
 
     def test_the_test_client_of_flask_login_works(self):
         self.assertEqual(self.visit(self.app.test_client(user=Account("ann"))), "ann")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from threading import Lock
+from threading import RLock
 from typing import Any, TextIO
 
 import click
@@ -93,17 +93,21 @@ class _LazyLogins:
     def __init__(self, app: Flask) -> None:
         self._app = app
         self._logins: Logins | None = None
-        self._lock = Lock()
+        self._lock = RLock()
 
     def __call__(self) -> Logins:
         with self._lock:
             if self._logins is None:
                 login_manager()
-                logins = _configure(self._app)
-                logins.guard_stand_in(is_testing=self._app.testing, is_debug=self._app.debug)
+                # A log's filter may ask for `current_user` during the warnings below, which calls this again.
+                self._logins = logins = _configure(self._app)
+                try:
+                    logins.guard_stand_in(is_testing=self._app.testing, is_debug=self._app.debug)
+                except ConfigurationError:
+                    self._logins = None
+                    raise
                 security.connect(self._app)
                 security.report_missing_user_function(self._app, logins)
-                self._logins = logins
             return self._logins
 
 
