@@ -94,6 +94,33 @@ class FlaskTest(TestCase):
         request.join(20)
         self.assertEqual(users, [None])
 
+    def test_an_ended_session_without_a_secret_is_empty_in_the_view_with_the_user_function(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
+        client = self.app.test_client()
+        with client.session_transaction() as earlier:
+            earlier.update(_user_id="ann", administrator="bob")
+
+        def leave():
+            if "administrator" in session:
+                login_user(Account(session.pop("administrator")))
+
+        with patch.object(MemoryRecords, "check", return_value=False), self.assertLogs("holdfast_logins"):
+            self.assertEqual(self.visit(client, leave), "")
+
+    def test_a_login_in_a_remembered_browser_keeps_its_record_with_the_user_function(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
+        client = self.logged_in("ann", remember=True)
+        client.delete_cookie("session")
+        self.visit(client, lambda: login_user(Account("ann")))
+        self.assertEqual(self.end_all("ann"), 1)
+
+    def test_a_view_that_finds_the_tenant_itself_is_checked(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
+        self.app.login_manager.user_loader(lambda name: g.get("tenant") and Account(name))
+        client = self.app.test_client(user=Account("ann"))
+        with patch.object(MemoryRecords, "check", return_value=False), self.assertLogs("holdfast_logins"):
+            self.assertEqual(self.visit(client, lambda: setattr(g, "tenant", "north")), "")
+
     def test_the_test_client_of_flask_login_works(self):
         self.assertEqual(self.visit(self.app.test_client(user=Account("ann"))), "ann")
 

@@ -23,6 +23,14 @@ LOGIN_FIELDS = (*SESSION_KEYS, SESSION_FIELD)
 
 def connect(app: Flask) -> None:
     request_started.connect(_on_request, app)
+    dispatch = app.dispatch_request
+
+    def admit_and_dispatch(*arguments: Any) -> Any:
+        _before_view(app)
+        return dispatch(*arguments)
+
+    # Flask has no hook that follows all `before_request` functions, including those of blueprints.
+    vars(app)["dispatch_request"] = admit_and_dispatch
     # This signal precedes every loading of the user, also where no request is dispatched, as in Flask-SocketIO.
     flask_login.user_accessed.connect(_admit, app)
     flask_login.user_loaded_from_cookie.connect(_on_remembered, app)
@@ -169,6 +177,15 @@ def _on_request(app: Flask) -> None:
     with _failing_safely():
         if _has_user() and (claims := session.get(SESSION_FIELD)) and (login := Login.load(claims, claims[-1][0])):
             _check(login, True)
+
+
+def _before_view(app: Flask) -> None:
+    """With HOLDFAST_USER, checks a login whose session names no record: a remembered one, or one without a secret."""
+    state = request_state()
+    if state.is_noted and not state.is_checked and not state.login:
+        _admit(app)
+        # If the user_loader found nobody, it may still do so once the view has chosen a tenant.
+        state.is_checked = state.is_refused or state.login is not None
 
 
 def _admit(app: Flask) -> None:
