@@ -15,6 +15,7 @@ from flask_login import (
     current_user,
     login_user,
     logout_user,
+    user_logged_in,
 )
 
 from holdfast_logins import ConfigurationError, LoginsError, ReauthenticationRequiredError, ServerError
@@ -94,6 +95,15 @@ class FlaskTest(TestCase):
         request.join(20)
         self.assertEqual(users, [None])
 
+    def test_an_application_may_send_the_signal_of_a_login_itself(self):
+        def log_in(**details):
+            session["_user_id"] = "ann"
+            user_logged_in.send(self.app, **details)
+
+        for details in ({}, {"user": Account("ann"), "method": "link"}):
+            self.visit(self.app.test_client(), lambda details=details: log_in(**details))
+            self.assertEqual(self.end_all("ann"), 1)
+
     def test_an_ended_session_without_a_secret_is_empty_in_the_view_with_the_user_function(self):
         self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
         client = self.app.test_client()
@@ -120,6 +130,13 @@ class FlaskTest(TestCase):
         client = self.app.test_client(user=Account("ann"))
         with patch.object(MemoryRecords, "check", return_value=False), self.assertLogs("holdfast_logins"):
             self.assertEqual(self.visit(client, lambda: setattr(g, "tenant", "north")), "")
+
+    def test_start_takes_the_user_that_was_logged_in(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"{getattr(user, 'tenant', 'south')}:{user.id}"
+        ann = Account("ann")
+        ann.tenant = "north"
+        self.visit(self.app.test_client(), lambda: (login_user(ann), logins.start(is_authenticated=True)))
+        self.assertEqual((self.end_all(ann), self.end_all("ann")), (1, 0))
 
     def test_the_test_client_of_flask_login_works(self):
         self.assertEqual(self.visit(self.app.test_client(user=Account("ann"))), "ann")

@@ -16,7 +16,7 @@ from .._errors import NotLoggedInError
 from .._login import SESSION_FIELD, Login
 from .cookies import remember_setting, remembered_id, remembered_login, set_cookie
 from .expiry import RENEWED_FIELD, follow_session, idle_s, is_renewed_by_every_request
-from .users import EXTENSION, find_user, flush_new_account, get_logins, load_account, login_manager, require_user
+from .users import EXTENSION, find_user, flush_new_account, get_logins, login_manager, require_user, session_account
 
 LOGIN_FIELDS = (*SESSION_KEYS, SESSION_FIELD)
 
@@ -225,7 +225,7 @@ def _on_remembered(app: Flask, user: Any) -> None:
         _store(logins.extend(login, idle_s()))
 
 
-def _on_login(app: Flask, user: Any) -> None:
+def _on_login(app: Flask, user: Any = None, **_: object) -> None:
     if _has_user():
         start_login(user)
     else:
@@ -240,7 +240,7 @@ def start_login(account: Any = None, *, is_authenticated: bool = False) -> None:
     with _failing_safely():
         framework_id = session["_user_id"]
         if logins.has_user_function or callable(current_app.config.get("HOLDFAST_LIMIT")):
-            account = load_account(framework_id) if account is None else account
+            account = session_account() if account is None else account
             flush_new_account(account)
         user = require_user(framework_id) if account is None else logins.user_of(account, framework_id)
         login = logins.start(
