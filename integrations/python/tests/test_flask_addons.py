@@ -149,6 +149,14 @@ class SecurityTest(TestCase):
             admin_change_password(self.user("ann"), NEW, notify=False)
         self.assertEqual(self.kinds("ann"), "")
 
+    def test_commands_and_jobs_find_a_user_by_the_id(self):
+        self.logged_in("ann")
+        with self.app.app_context():
+            ann = self.user("ann").get_id()
+            self.assertEqual(logins.end_all_devices(ann), 1)
+        result = self.app.test_cli_runner().invoke(args="holdfast transition --days 1 -", input=ann)
+        self.assertIn("Created 1", result.output)
+
     def test_an_impersonation_ends_with_its_administrator(self):
         desk = self.logged_in("bob")
         desk.get("/become/ann")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from contextlib import nullcontext
 from typing import Any
 
 from flask import current_app, g, has_request_context, session
@@ -53,8 +54,10 @@ def find_user(framework_id: object) -> str | None:
     logins = get_logins()
     if not logins.has_user_function:
         return user_id(framework_id)
-    account = load_account(framework_id)
-    return None if account is None else logins.user_of(account, framework_id)
+    # In a job or command, the user_loader may still expect a request. That of Flask-Security reads the session.
+    with nullcontext() if has_request_context() else current_app.test_request_context():
+        account = load_account(framework_id)
+        return None if account is None else logins.user_of(account, framework_id)
 
 
 def _framework_id(user: Any) -> object:
