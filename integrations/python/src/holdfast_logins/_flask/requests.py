@@ -13,10 +13,10 @@ from flask_login.config import SESSION_KEYS
 from werkzeug.local import LocalProxy
 
 from .._errors import NotLoggedInError
-from .._login import SESSION_FIELD, Login
+from .._login import SESSION_FIELD, Login, user_id
 from .cookies import remember_setting, remembered_id, remembered_login, set_cookie
 from .expiry import RENEWED_FIELD, follow_session, idle_s, is_renewed_by_every_request
-from .users import EXTENSION, find_user, flush_new_account, get_logins, login_manager, require_user, session_account
+from .users import EXTENSION, find_user, flush_new_account, get_logins, load_account, login_manager, require_user
 
 LOGIN_FIELDS = (*SESSION_KEYS, SESSION_FIELD)
 
@@ -56,6 +56,8 @@ class RequestState:
     failure: Exception | None = None
     fields_before: dict[str, Any] = field(default_factory=dict)
     """The session's login as the request presented it, which a failure restores."""
+    accounts: dict[str, Any] = field(default_factory=dict)
+    """The users that this request has logged in, by `get_id()`. The user_loader may not know their tenant yet."""
 
 
 def request_state() -> RequestState:
@@ -240,7 +242,9 @@ def start_login(account: Any = None, *, is_authenticated: bool = False) -> None:
     with _failing_safely():
         framework_id = session["_user_id"]
         if logins.has_user_function or callable(current_app.config.get("HOLDFAST_LIMIT")):
-            account = session_account() if account is None else account
+            if account is None:
+                account = state.accounts.get(user_id(framework_id)) or load_account(framework_id)
+            state.accounts[user_id(framework_id)] = account
             flush_new_account(account)
         user = require_user(framework_id) if account is None else logins.user_of(account, framework_id)
         login = logins.start(

@@ -35,12 +35,6 @@ def load_account(framework_id: object) -> Any:
     return loader(user_id(framework_id)) if loader else None
 
 
-def session_account() -> Any:
-    """Prefers the object that `login_user()` got, because the user_loader may not know the new user's tenant yet."""
-    account, framework_id = g.get("_login_user"), session["_user_id"]
-    return account if account is not None and account.get_id() == framework_id else load_account(framework_id)
-
-
 def flush_new_account(account: object) -> None:
     """A registration can log its user in before SQLAlchemy has inserted the row, and so before the user has an ID."""
     sqlalchemy = sys.modules.get("sqlalchemy")
