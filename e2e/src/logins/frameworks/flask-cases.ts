@@ -66,3 +66,41 @@ export async function expiryFollowsCookie(site: Site): Promise<void> {
   assert.equal(await renewalsOf('lag'), 1, 'a change of the session after a day did not renew the record');
   assert.equal(await renewalsOf('keep/book'), 0, 'a second change renewed the record again at once');
 }
+
+/** `login_user()` refuses an inactive account, whose password must then not confirm the session's user. */
+export async function inactiveLogin(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const ann = await first.register();
+  const [laptop, phone] = [await first.addDevice(ann), await first.addDevice(ann)];
+  await first.call(laptop, 'age');
+  await first.call(laptop, 'sso/inactive');
+  assert.equal((await first.send(laptop, 'others')).status, 403, "an inactive account confirmed another's login");
+  await site.assertIn([laptop, phone], ann, 'a failed login ended a device');
+  await first.call(new Browser(), 'sso/inactive');
+}
+
+/** In some applications, `get_id()` contains a token that a view replaces before it ends the user's devices. */
+export async function changedId(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const ann = await first.register();
+  const [laptop, phone] = [await first.addDevice(ann), await first.addDevice(ann)];
+  await first.call(laptop, 'rename-and-end-all');
+  await site.assertOut([laptop, phone], 'a device outlived the change of the ID');
+}
+
+/** With `HOLDFAST_USER`, the user is loaded late, and some views act on the session before that. */
+export async function lateUser(site: Site): Promise<void> {
+  const prefix = site.prefix.replace(':', 'u:');
+  await using north = await (await site.spawn(() => ({ TENANT: 'north', PREFIX: prefix }))).listening();
+  const ann = await north.register();
+  const laptop = await north.addDevice(ann);
+  const copy = laptop.copy();
+  await north.call(laptop, 'clear-and-logout');
+  assert.equal(await north.user(copy), null, 'a logout after session.clear() was not final');
+
+  const old = await site.withoutPackage();
+  const earlier = await old.logIn(ann);
+  await old.call(earlier, `keep/${ann.name}`);
+  await north.call(earlier, 'return-unchecked');
+  assert.equal(await north.user(earlier), null, 'a view turned a session without a record into a login');
+}

@@ -2,7 +2,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Variant } from '../cases/index.ts';
 import type { Removal } from '../framework.ts';
-import { anonymousLogin, expiryFollowsCookie, pageProtectsOnlyItself, passwordForm } from './flask-cases.ts';
+import {
+  anonymousLogin,
+  changedId,
+  expiryFollowsCookie,
+  inactiveLogin,
+  lateUser,
+  pageProtectsOnlyItself,
+  passwordForm,
+} from './flask-cases.ts';
 import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
 
 const inRequests = (name: string, what: string, from: string, to: string): Removal =>
@@ -33,6 +41,9 @@ const flask: Variant = {
   },
   ownCases: {
     'anonymous-login': { run: anonymousLogin },
+    'changed-id': { run: changedId },
+    'inactive-login': { run: inactiveLogin },
+    'late-user': { run: lateUser, isSlow: true },
     'forged-form': { run: pageProtectsOnlyItself },
     'password-form': { run: passwordForm, isSlow: true, needs: 'chromium' },
   },

@@ -49,6 +49,10 @@ class Account(UserMixin):
         self.id = name
 
     @property
+    def is_active(self):
+        return self.id != "inactive"
+
+    @property
     def password_file(self):
         return Path(env("SHARED"), f"password-{self.id}")
 
@@ -187,6 +191,15 @@ def serve(action="", word=""):
         case "remove":
             logins.end_all_devices(Account(word))
             Path(env("SHARED"), f"removed-{word}").touch()
+        case "clear-and-logout":
+            session.clear()
+            logout_user()
+        case "rename-and-end-all":
+            current_user.id = "renamed"
+            logins.end_all_devices(current_user)
+        case "return-unchecked":
+            if "cart" in session:
+                login_user(Account(session["cart"]))
         case "logout":
             logout_user()
             if word:
