@@ -104,6 +104,25 @@ describe('pending and machine logins', () => {
     assert.deepEqual([await listed('machine'), await listed('pending')], [[ROBOT], [NEW]]);
   });
 
+  it('do not displace one that has just come back', async () => {
+    await create(LAPTOP);
+    await withThresholds({ 'redis.loginNonDevicesMax': 1 }, async () => {
+      await create(PHONE, ...limitOf(1), 'PENDING');
+      const comeBack = async () => others[0]?.call('SESSION.CHECK', keyOf(PHONE), user);
+      // The first transaction creates the record, and the second evicts.
+      beforeNextTransaction(async () => beforeNextTransaction(comeBack));
+      await create(NEW, ...limitOf(1), 'PENDING');
+    });
+    assert.deepEqual([await listed(), await listed('pending')], [[PHONE], [NEW]]);
+  });
+
+  it('evict an idle device, and not an older login that has just come back', async () => {
+    await create(LAPTOP);
+    for (const number of [PHONE, NEW]) await create(number, ...limitOf(2), 'PENDING').then(() => sleep(5));
+    beforeNextTransaction(async () => others[0]?.call('SESSION.CHECK', keyOf(PHONE), user));
+    assert.deepEqual([await check(NEW), await listed()], [1, [PHONE, NEW]]);
+  });
+
   it('stay within their bound when they race', async () => {
     await Promise.all(range(0, 240).map((number) => createOn(others[number % 6] ?? redis, number, 'PENDING')));
     const { length } = await listed('pending');

@@ -155,8 +155,8 @@ export const redisBugs: readonly PlantedBug[] = [
     patches: [
       {
         file: 'packages/redis/src/commands/sessions/login-limits.ts',
-        find: 'asDevice(own), ids, guards)',
-        replace: 'asDevice(own), ids)',
+        find: 'revision }, ...surplus]',
+        replace: 'revision }]',
       },
     ],
     options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },

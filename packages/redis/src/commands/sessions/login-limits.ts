@@ -4,13 +4,13 @@
  *
  * This needs no lock. A record counts the older pending records too, so of two logins that return at once, the younger
  * always sees the older. Each eviction requires that the evicting record is unchanged, so one of them always stays.
+ * It also requires that the evicted records are unchanged, because one may have come back, or been renamed, meanwhile.
  */
 import { Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import {
   type Answers,
   deviceIn,
-  type Guard,
   isStateTag,
   type ListItem,
   limits,
@@ -55,6 +55,12 @@ interface Own {
   readonly metadata: SessionMetadata;
 }
 
+/** A record, as it was when it was chosen for eviction. */
+interface Surplus {
+  readonly id: string;
+  readonly revision: number;
+}
+
 export const stateOf = ({ id, metadata }: Pick<ListItem, 'id' | 'metadata'>) => loginStateOf(id, metadata.tags);
 
 /** Makes a pending record a device, and applies its limit. Resolves to false if the record is gone. */
@@ -77,14 +83,12 @@ export async function applyLimit(requester: Requester, login: Login, read: Read 
       return true;
     }
     const counted = records.filter((other) => isCountedBy(own, other));
-    const ids = limit === null ? [] : await surplusAmong(requester, counted, limit);
-    if (evictionsPerWrite.isExceededBy(ids.length)) {
-      if (!(await evictInBatches(requester, own, ids))) failures += 1;
+    const surplus = limit === null ? [] : await surplusAmong(requester, counted, limit);
+    if (evictionsPerWrite.isExceededBy(surplus.length)) {
+      if (!(await evictInBatches(requester, own, surplus))) failures += 1;
       continue;
     }
-    // A listed record that is gone may have been renamed, and then it still counts.
-    const guards = ids.map((other): Guard => ({ type: 'exists', id: other }));
-    if ((await evict(requester, own.metadata.revision, asDevice(own), ids, guards)).succeeded) return true;
+    if ((await evict(requester, own.metadata.revision, asDevice(own), surplus)).succeeded) return true;
     failures += 1;
   }
   return (await readOwn(requester, id, user)) !== undefined;
@@ -112,13 +116,13 @@ export async function boundNonDevices(
   const older = records.filter((other) => other.id !== id && stateOf(other) && other.metadata.createdAt <= createdAt);
   if (!nonDevicesMax.isReachedBy(older.length)) return;
   const hasSameLabel = ({ metadata }: ListItem): boolean => deviceIn(metadata.tags) === deviceIn(tags);
-  const ids = await firstToEvict(requester, older, older.length + 1 - nonDevicesMax.value, hasSameLabel);
+  const surplus = await firstToEvict(requester, older, older.length + 1 - nonDevicesMax.value, hasSameLabel);
   const own = await readOwn(requester, id, user);
-  if (own !== undefined) await evictInBatches(requester, own, ids);
+  if (own !== undefined) await evictInBatches(requester, own, surplus);
 }
 
 /** The records that must go, so that the limit has room for one more device. Pending ones go first. */
-export function surplusAmong(requester: Requester, counted: readonly ListItem[], limit: UserLimit): Promise<string[]> {
+export function surplusAmong(requester: Requester, counted: readonly ListItem[], limit: UserLimit): Promise<Surplus[]> {
   return firstToEvict(requester, counted, counted.length + 1 - limit.sessions, (one) => stateOf(one) === 'pending');
 }
 
@@ -147,54 +151,62 @@ function isCountedBy(own: Own, other: ListItem): boolean {
   return state === undefined || other.metadata.createdAt <= own.metadata.createdAt;
 }
 
-/** The IDs of `count` records: those that go first, and then the least recently used. */
+/** Chooses `count` records: those that go first, and then the least recently used. */
 async function firstToEvict(
   requester: Requester,
   records: readonly ListItem[],
   count: number,
   goesFirst: (record: ListItem) => boolean,
-): Promise<string[]> {
+): Promise<Surplus[]> {
   if (count <= 0) return [];
-  const ranked: { id: string; rank: number; usedAtMs: number }[] = [];
+  const ranked: (Surplus & { rank: number; usedAtMs: number })[] = [];
   for (let from = 0; from < records.length; from += LOOKUPS_AT_ONCE) {
     // Unlike a list, the metadata includes the accesses that the node has not replicated yet.
     const lookups = records.slice(from, from + LOOKUPS_AT_ONCE).map(async (record) => {
       const metadata = await requester.meta(record.id);
-      const rank = metadata === undefined ? -1 : Number(!goesFirst({ ...record, metadata }));
-      return { id: record.id, rank, usedAtMs: metadata?.lastAccessedAt ?? 0 };
+      const rank = metadata === undefined ? -1 : Number(!goesFirst(record));
+      return { id: record.id, revision: record.metadata.revision, rank, usedAtMs: metadata?.lastAccessedAt ?? 0 };
     });
     ranked.push(...(await Promise.all(lookups)));
   }
   ranked.sort((left, right) => left.rank - right.rank || left.usedAtMs - right.usedAtMs);
-  return ranked.slice(0, count).map(({ id }) => id);
+  return ranked.slice(0, count);
 }
 
-/** Resolves to false if it stopped, because the evicting record has changed or is gone. */
-async function evictInBatches(requester: Requester, own: Own, ids: readonly string[]): Promise<boolean> {
+/** Spares the records that have changed. Resolves to false if it stopped, because the evicting record has changed or is gone. */
+async function evictInBatches(requester: Requester, own: Own, surplus: readonly Surplus[]): Promise<boolean> {
   const unchanged = storeCommand(own.id, own.data, { user: own.user, keepTtl: true });
   let { revision } = own.metadata;
-  for (let from = 0; from < ids.length; from += evictionsPerWrite.value) {
-    const { results } = await evict(requester, revision, unchanged, ids.slice(from, from + evictionsPerWrite.value));
-    const stored = results.at(-1);
-    if (stored?.operation !== 'store') return false;
-    revision = stored.answer.revision;
+  for (let from = 0; from < surplus.length; from += evictionsPerWrite.value) {
+    for (let batch = surplus.slice(from, from + evictionsPerWrite.value); batch.length > 0; ) {
+      const stored = (await evict(requester, revision, unchanged, batch)).results.at(-1);
+      if (stored?.operation === 'store') {
+        revision = stored.answer.revision;
+        break;
+      }
+      const current = await Promise.all(batch.map(({ id }) => requester.meta(id)));
+      const left = batch.filter((record, at) => record.revision === current[at]?.revision);
+      if (left.length === batch.length) return false;
+      batch = left;
+    }
   }
   return true;
 }
 
-/** Deletes records and stores the evicting one again, if that still has this revision. So the store undoes no deletion. */
+/** Deletes records and stores the evicting one again, if all still have their revisions. So the store undoes no deletion. */
 function evict(
   requester: Requester,
   revision: number,
   store: Store,
-  ids: readonly string[],
-  guards: readonly Guard[] = [],
+  surplus: readonly Surplus[],
 ): Promise<Answers['txn']> {
+  const ids = surplus.map(({ id }) => id);
+  const guarded = [{ id: store.id, revision }, ...surplus];
   // A limit never refuses a session that its user has already. It only tells the history why the others ended.
   const userLimit = { sessions: limits.sessionsPerUserMax, whenFull: 'reject' } as const;
   return requester.execute<'txn'>({
     type: 'txn',
-    guards: [{ type: 'revision', id: store.id, revision }, ...guards],
+    guards: guarded.map((record) => ({ type: 'revision', id: record.id, revision: record.revision })),
     thenDo:
       ids.length === 0
         ? [store]

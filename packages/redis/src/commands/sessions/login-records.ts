@@ -144,7 +144,7 @@ async function idsToEvict(requester: Requester, { id, user }: Store, limit: User
   const others = (await fewRecordsOf(requester, user, limit.prefix ?? ''))?.filter((record) => record.id !== id);
   if (others === undefined || others.some((record) => stateOf(record) === 'machine')) return undefined;
   if (evictionsPerWrite.isExceededBy(others.length + 1 - limit.sessions)) return undefined;
-  return surplusAmong(requester, others, limit);
+  return (await surplusAmong(requester, others, limit)).map((record) => record.id);
 }
 
 function failAfterCreation(error: unknown): never {
