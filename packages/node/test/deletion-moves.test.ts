@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { withThresholds } from '@holdfast/base';
-import type { ListFilter, Request } from '@holdfast/protocol';
+import { hintFor, type ListFilter, type Request, type RequestError } from '@holdfast/protocol';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { sleep } from '../../../test-kit/src/waiting.ts';
 import { startNode } from '../src/node.ts';
@@ -126,7 +126,10 @@ describe('a deletion by filter, while sessions get new IDs', function () {
         if (request.type === 'list') await fill('other:', 150);
       });
       await withThresholds({ 'sessions.keptEvents': 8 }, () =>
-        assert.rejects(client.deleteMatching(filter, { except }), { code: 'CONFLICT' }),
+        assert.rejects(client.deleteMatching(filter, { except }), {
+          code: 'CONFLICT',
+          message: /events.*longer prefix/,
+        }),
       );
     });
 
@@ -167,7 +170,13 @@ describe('a deletion by filter, while sessions get new IDs', function () {
       await app.regenerate(id, `s:${serial}`);
       id = `s:${serial++}`;
     });
-    await assert.rejects(client.deleteMatching({ prefix: 's:' }), { code: 'CONFLICT' });
+    await fill('s:', 2);
+    await assert.rejects(client.deleteMatching({ prefix: 's:' }), (error: RequestError) => {
+      assert.equal(error.code, 'CONFLICT');
+      assert.match(error.message, /^the deletion is incomplete.*new IDs.*by user.*deleted so far: 2$/);
+      assert.doesNotMatch(error.message + hintFor(error.failure), /s:\d|read the session/);
+      return true;
+    });
   });
 
   it('by user ends even such a session, of a user with more sessions than one command deletes', async () => {

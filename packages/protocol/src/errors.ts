@@ -6,8 +6,16 @@ export type Failure =
   | { readonly code: 'TOO_LARGE'; readonly what: string; readonly sizeBytes: number; readonly sizeBytesMax: number }
   /** The session does not exist or has expired. */
   | { readonly code: 'NOT_FOUND'; readonly id: string }
-  /** A condition such as `ifAbsent` or `ifRevision` failed. `currentRevision` is null if the session does not exist. */
-  | { readonly code: 'CONFLICT'; readonly id: string; readonly currentRevision: number | null }
+  /**
+   * A condition such as `ifAbsent` or `ifRevision` failed. `currentRevision` is null if the session does not exist. With
+   * `problem`, a deletion by filter could not finish.
+   */
+  | {
+      readonly code: 'CONFLICT';
+      readonly id: string;
+      readonly currentRevision: number | null;
+      readonly problem?: string;
+    }
   /** The user has reached the session limit. */
   | { readonly code: 'USER_LIMIT'; readonly user: string; readonly sessionsMax: number }
   /** The write would exceed a key prefix's or database's quota, and wrote nothing. Clients before 0.3.0 see VALIDATION. */
@@ -118,6 +126,7 @@ export function describe(failure: Failure): string {
     case 'NOT_FOUND':
       return `no session ${failure.id}`;
     case 'CONFLICT':
+      if (failure.problem !== undefined) return failure.problem;
       return failure.currentRevision === null
         ? `there is no session ${failure.id} to compare with`
         : `session ${failure.id} is at revision ${failure.currentRevision}`;
@@ -154,6 +163,7 @@ export function hintFor(failure: Failure): string {
     case 'NOT_FOUND':
       return 'it may have expired or been deleted';
     case 'CONFLICT':
+      if (failure.problem !== undefined) return 'list the sessions with the same conditions to see which remain';
       return 'read the session again, and retry if the change still applies';
     case 'USER_LIMIT':
       return "delete one of the user's sessions, or use drop-oldest to do so automatically";

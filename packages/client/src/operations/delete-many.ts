@@ -178,9 +178,11 @@ async function counted(step: Promise<Answers['delete']>): Promise<Answers['delet
  */
 function failAfter(deleted: number): (error: unknown) => never {
   return (error) => {
-    if (deleted === 0 || !isRequestError(error) || error.code === 'CONFLICT' || mayBeApplied(error.failure))
-      throw error;
-    const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${deleted}`;
+    if (deleted === 0 || !isRequestError(error) || mayBeApplied(error.failure)) throw error;
+    const progress = `sessions deleted so far: ${deleted}`;
+    if (error.failure.code === 'CONFLICT')
+      throw new RequestError({ ...error.failure, problem: `${error.message}; ${progress}` });
+    const problem = `the deletion failed partway (${error.code}); ${progress}`;
     throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
   };
 }

@@ -22,6 +22,11 @@ const GUARDED_PASSES = 2;
 const ATTEMPTS_PER_PASS = 20;
 /** Filter conditions that an ordinary save does not affect, so a session that was saved after listing still matches. */
 const labelConditions: readonly string[] = ['prefix', 'shard', 'user', 'tag', 'createdBefore', 'createdAfter'];
+/** The next step is part of each message, because applications do not log hints. */
+const OUTRUN =
+  'the deletion is incomplete, because matching sessions kept changing or getting new IDs: repeat it, or delete them by user, without other conditions';
+const EVENTS_LOST =
+  'the deletion may be incomplete, because the events that show new IDs were dropped before it could read them: repeat it with a longer prefix, or when there are fewer writes';
 
 export interface Executor {
   execute<O extends Operation>(request: Extract<Request, { type: O }>, options?: RequestOptions): Promise<Answers[O]>;
@@ -43,7 +48,7 @@ export interface Deletion {
 export async function deleteInPasses(deletion: Deletion): Promise<void> {
   const { client, filter, except, options, deleteAtOnce } = deletion;
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
-  let missed = '';
+  let missed: string | undefined;
   for (let number = 0; number < PASSES_MAX; number += 1) {
     // A guarded pass skips sessions that changed since they were listed, so a constantly saved session would never be
     // deleted. Later passes drop the guard, unless a save could change whether a session matches the filter.
@@ -54,9 +59,10 @@ export async function deleteInPasses(deletion: Deletion): Promise<void> {
         ? undefined
         : await MovedSessions.begin((query) => client.execute<'watch'>(query, options), filter, except);
     if ((await pass.run(moves)) || (await deleteAtOnce?.())) return;
-    missed = pass.missed ?? missed;
+    ({ missed } = pass);
   }
-  throw new RequestError({ code: 'CONFLICT', id: missed, currentRevision: null });
+  const problem = missed === undefined ? EVENTS_LOST : OUTRUN;
+  throw new RequestError({ code: 'CONFLICT', id: missed ?? '', currentRevision: null, problem });
 }
 
 class Pass {
