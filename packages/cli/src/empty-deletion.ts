@@ -20,14 +20,17 @@ interface Deletion {
 /** Returns a warning with the likeliest cause. A cause that cannot be checked is skipped. */
 export async function explainEmptyDeletion(deletion: Deletion): Promise<string> {
   const { user } = deletion.filter;
-  // The causes of an ordinary, repeated deletion come before the scope, whose check leaves a refusal in the audit log.
+  // Without a user, the scope comes before the other databases, which a token with a scope would be refused.
   const causes =
     user === undefined
       ? [pattern, otherConditions, tokenScope, otherDatabases]
-      : [pattern, otherDatabases, otherConditions, earlierLogout, tokenScope];
+      : [pattern, otherDatabases, otherConditions, stateOfUser, tokenScope];
   for (const cause of causes) {
     const found = await cause(deletion).catch((error: unknown) => {
       if (!isRequestError(error)) throw error;
+      // The node refuses to read the history of a database that the token does not cover.
+      const scope = /outside the scope of the token: (.*)$/s.exec(error.message)?.[1];
+      return scope && `the token covers only ${scope}. Check --db and --prefix, or use another token`;
     });
     if (found) return `${NOTHING}: ${found}`;
   }
@@ -75,26 +78,31 @@ async function otherDatabases({ client, filter, db }: Deletion): Promise<string 
   return hints.length === 0 ? undefined : `this covered only database ${searched}, but ${hints.join('; ')}`;
 }
 
-async function earlierLogout({ client, filter: { user = '', prefix }, db }: Deletion): Promise<string | undefined> {
+/** One function makes all three checks, so that a user is never called logged out because one of them failed. */
+async function stateOfUser({ client, filter: { user = '', prefix }, db }: Deletion): Promise<string | undefined> {
+  const who = `the user ${JSON.stringify(user)}`;
+  if ((await firstOf(new Selection(client, { user }, undefined), 1)).length > 0)
+    return `${who} has sessions, but none that meets these conditions. holdfast list --user shows their keys`;
   const within = prefix === undefined ? { db } : { db: db ?? locate(prefix).db ?? 0, prefix: locate(prefix).key };
   const { items } = await client.endedSessions(user, { ...within, ...call });
   const last = items.find(({ cause }) => cause !== 'restore');
-  const time = last && formatTime(last.endedAt + client.wallOffsetMs());
-  return time && `the user ${JSON.stringify(user)} is already logged out, and the last session ended at ${time}`;
+  if (last === undefined) return undefined;
+  const where = (await hasScope(client)) ? " within the token's scope" : '';
+  return `${who} is already logged out${where}, and the last session ended at ${formatTime(last.endedAt + client.wallOffsetMs())}`;
 }
 
-/** A node names a token's scope only when it refuses a request. */
 async function tokenScope({ client }: Deletion): Promise<string | undefined> {
-  try {
-    await client.execute<'list-quotas'>({ type: 'list-quotas' }, call);
-    return undefined;
-  } catch (error) {
-    if (!isRequestError(error) || error.failure.code !== 'FORBIDDEN') throw error;
-    const scope = /outside the scope of token \S+ \((.*)\)$/s.exec(error.failure.problem)?.[1];
-    return (
-      scope && `the token covers only ${scope}, where nothing meets these conditions. Check them, or use another token`
-    );
-  }
+  if (!(await hasScope(client))) return undefined;
+  // A list shows only keys within the scope, and a scope lies in one database.
+  const [key] = await firstOf(new Selection(client, {}, undefined), 1);
+  const where = key === undefined ? '' : ` in database ${locate(key.id).db}`;
+  return `the token has a scope${where}, and nothing within it meets these conditions. Check them, or use another token`;
+}
+
+/** A node hides the session counts from a token with a scope. Any other test would leave a refusal in the audit log. */
+async function hasScope(client: SessionClient): Promise<boolean> {
+  const { nodes } = await client.execute<'status'>({ type: 'status' }, call);
+  return nodes.every(({ sessions }) => sessions === null);
 }
 
 async function firstOf(selection: Selection, limit: number): Promise<readonly ListItem[]> {

@@ -16,7 +16,7 @@ describe('what an operator is told about deletions', () => {
     log: (_level, message, fields) => void (fields?.audit === 'refusal' && refusals.push(message)),
   });
   const directory = useTemporaryDirectory();
-  const [first, fifth] = [server.connect(), server.connect({ db: 5 })];
+  const [first, second, fifth] = [server.connect(), server.connect({ db: 2 }), server.connect({ db: 5 })];
   const run = (line: string) =>
     Object.assign(connectedIo(), { nowMs: Date.now }).run([...line.split(' '), '--node', server.node.address]);
   async function succeed(line: string): Promise<{ stdout: string; stderr: string }> {
@@ -67,13 +67,26 @@ describe('what an operator is told about deletions', () => {
       assert.match(await warningsOf('delete --prefix blog: --db 5'), /database 0 has .*--db 0\n$/);
     });
 
-    it("names the token's scope", async () => {
-      await logIn('sam');
+    it("names the token's scope, and is refused only for a database outside it", async () => {
+      await Promise.all([logIn('sam'), second.set('blog:1', 1)]);
       const flag = await tokenFlag('--db 2');
-      for (const conditions of ['--user sam --db 0', '--user sam', '--tag web']) {
+      refusals.length = 0;
+      for (const conditions of ['--user sam --db 2', '--user sam', '--tag web']) {
         const warnings = await warningsOf(`delete ${conditions} ${flag}`);
-        assert.match(warnings, /^warning: nothing was deleted.*the token covers only database 2/, conditions);
+        assert.match(warnings, /^warning: nothing was deleted.*the token has a scope in database 2/, conditions);
       }
+      assert.deepEqual(refusals, []);
+      assert.match(await warningsOf(`delete --user sam --db 0 ${flag}`), /the token covers only database 2/);
+    });
+
+    it('does not call a user logged out who has sessions under another prefix, or may have some outside the scope', async () => {
+      await logIn('kim');
+      assert.match(await warningsOf('delete --user kim --db 5 --prefix shpo:'), /"kim" has sessions, but none/);
+      await second.call('SESSION.CREATE', `blog:login:d${hex(31)}`, 'kim', '{}', 'PX', 600_000);
+      await warningsOf('delete --user kim --db 2 --prefix blog:', 1);
+      assert.match(await warningsOf('delete --user kim --db 2 --prefix blog:'), /"kim" has sessions, but none/);
+      const warnings = await warningsOf(`delete --user kim ${await tokenFlag('--db 2')}`);
+      assert.match(warnings, /already logged out within the token's scope/);
     });
 
     it('names the conditions that no key with the prefix meets, and causes no refusal', async () => {
