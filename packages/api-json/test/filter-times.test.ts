@@ -42,6 +42,9 @@ describe('a time in a deletion', () => {
       '3000-01-01',
       '9999-12-31',
       '9999-12-31T23:59:59Z',
+      '3000-01-01T00:00+01:00',
+      '9999-12-31T00:00+05:30',
+      '9999-12-31T23:59:59-08:00',
     ];
     for (const timeMs of [...always, ...dates.map(Date.parse)]) assert.equal(inDeletion(`${timeMs}`), timeMs);
   });

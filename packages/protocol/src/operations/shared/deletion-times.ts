@@ -5,6 +5,9 @@ import { invalid, type RequestError } from '../../errors.ts';
 const PLAUSIBLE_MS_MIN = 946_684_800_000;
 const PLAUSIBLE_MS_MAX = 1e13;
 const DAY_MS = 86_400_000;
+const QUARTER_HOUR_MS = 900_000;
+/** No date of 14 digits is larger, even if it begins with the day. */
+const COMPACT_DATE_MAX = 3.2e13;
 const DATE_MS_MAX = 8.64e15;
 /** A year, and optionally the month, day, hour, minute and second, as from `date +%Y%m%d%H%M%S`. */
 const compactDate = /^20\d\d((0[1-9]|1[0-2])([0-3]\d([0-2]\d([0-5]\d){0,2})?)?)?$/;
@@ -47,6 +50,12 @@ function isAlways(timeMs: number): boolean {
   if (timeMs <= 1) return true;
   if ([0, 1, 1_000, DAY_MS].some((gapMs) => new Date(timeMs + gapMs).toJSON()?.endsWith('-01-01T00:00:00.000Z')))
     return true;
+  if (timeMs > COMPACT_DATE_MAX && [0, 1, 1_000].some((gapMs) => isLocalTurnOfYear(timeMs + gapMs))) return true;
   const isPowerOfTwo = [0, 1].some((gap) => 2 ** Math.round(Math.log2(timeMs)) === timeMs + gap);
   return timeMs >= PLAUSIBLE_MS_MAX && (isPowerOfTwo || /^9999|^\d{1,3}0+$/.test(`${timeMs}`));
+}
+
+/** Whether 31 December or 1 January may begin at this time in some zone, as in `new Date(9999, 11, 31)`. */
+function isLocalTurnOfYear(timeMs: number): boolean {
+  return timeMs % QUARTER_HOUR_MS === 0 && /-(12-3[01]|01-01)T/.test(new Date(timeMs).toJSON() ?? '');
 }
