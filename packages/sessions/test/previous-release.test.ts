@@ -84,7 +84,7 @@ describe('the state machine of the previous release', function () {
     return outcomes;
   }
 
-  it('opens a checkpoint with a history of ended sessions, which shows the gap after the next upgrade', async () => {
+  it('continues the history of ended sessions, which has no gap after the next upgrade', async () => {
     const [engine, log] = [new TinyEngine(), new LogMaker()];
     for (const [at, Machine] of [SessionMachine, release.SessionMachine, SessionMachine].entries()) {
       const machine = await Machine.open(engine, options);
@@ -94,7 +94,11 @@ describe('the state machine of the previous release', function () {
     }
     const { history } = await SessionMachine.open(engine, options);
     const { items, sinceMs } = await history.read({ filter: { user: 'ann' }, before: null, endedAtMin: 0, limit: 9 });
-    assert.deepEqual([sinceMs, items.map(({ endedAt }) => endedAt)], [300, [300, 100]]);
+    assert.deepEqual(
+      items.map(({ endedAt }) => endedAt),
+      [300, 200, 100],
+    );
+    assert.ok(sinceMs !== null && sinceMs <= 100, `the history is complete only since ${sinceMs}`);
   });
 
   it('has the same operation codes, and every write that its versions allow', () => {
