@@ -12,8 +12,8 @@ import { restoreBackup } from '../src/index.ts';
 /**
  * Each archive holds two clusters of one node, written by that release itself. `plain` is as a killed node left it,
  * `sealed` as a stopped one did. Of each there is a full backup of revision 4, and an incremental one. The second release
- * added a Redis list, the third a quota, the seventh a stream, the eighth a login with a limit within a prefix, and the
- * ninth a policy with a Redis key that has a user.
+ * added a Redis list, the third a quota, the seventh a stream, the eighth a login with a limit within a prefix, the
+ * ninth a policy with a Redis key that has a user, and the tenth three login records under a limit of one.
  */
 const releases = [
   { name: 'first', heldVersion: 3 },
@@ -24,7 +24,9 @@ const releases = [
   { name: 'seventh', heldVersion: 7 },
   { name: 'eighth', heldVersion: 8 },
   { name: 'ninth', heldVersion: 9 },
+  { name: 'tenth', heldVersion: 9 },
 ] as const;
+const CENTURY_MS = 3_153_600_000_000;
 
 for (const { name, heldVersion } of releases) {
   describe(`what the ${name} release wrote`, () => {
@@ -44,7 +46,7 @@ for (const { name, heldVersion } of releases) {
       const { items } = await client.list({ user: 'ann', tag: 'ü' });
       assert.deepEqual(
         items.map(({ id, metadata }) => [id, metadata.lifetimeMs]),
-        [['ann', 3_153_600_000_000]],
+        [['ann', CENTURY_MS]],
       );
       const list = Array.from({ length: 1_000 }, (_, i) => `item ${i}`);
       if (name !== 'first') assert.deepEqual(await dataOf(node, 'list'), [list]);
@@ -53,13 +55,30 @@ for (const { name, heldVersion } of releases) {
       if (heldVersion < 9) return;
       assert.deepEqual(await dataOf(node, 'sess:1', 'sess:2'), ['saved', undefined]);
       assert.equal((await client.meta('sess:1'))?.user, 'joe');
+      if (name === 'ninth') return;
+      const logins = await client.list({ user: 'kim', tag: 'device:tablet' });
+      assert.deepEqual(
+        logins.items.map(({ id }) => id),
+        ['shop:login:3'],
+      );
+    }
+
+    async function checkHistory(node: EmbeddedNode): Promise<void> {
+      const { items, completeSince } = await node.client().endedSessions('kim');
+      assert.deepEqual(
+        items.map(({ cause, device }) => `${cause} ${device}`),
+        ['user-limit laptop', 'user-limit phone'],
+      );
+      assert.ok(items.every(({ endedAt }) => completeSince !== null && completeSince <= endedAt));
     }
 
     for (const kind of ['plain', 'sealed'] as const) {
       it(`opens, ${kind}: a data directory, held and migrated, and a backup with its increment`, async () => {
         const keys = kind === 'sealed' ? { encryptionKeyFile: join(directory, 'keys') } : {};
         const downgrade = () => downgradeNode({ dataDirectory: join(directory, kind), log: () => {}, ...keys });
-        await checkLast(await start(kind, { ...keys, holdUpgrade: true }));
+        const held = await start(kind, { ...keys, holdUpgrade: true, historyRetentionMs: CENTURY_MS });
+        await checkLast(held);
+        if (name === 'tenth') await checkHistory(held);
         await stopAll();
         assert.equal((await downgrade()).machineVersion, heldVersion);
         await checkLast(await start(kind, keys));
