@@ -33,6 +33,7 @@ django.setup()
 from channels import auth as channels_auth
 from channels.auth import AuthMiddlewareStack
 from django.contrib import auth
+from django.contrib.auth.hashers import make_password
 from django.contrib.auth.models import User
 from django.contrib.sessions.backends import db
 from django.core import checks, mail
@@ -57,6 +58,7 @@ def view(request, action=""):
     if action == "password":
         # An API that authenticates by a token has not loaded the session.
         request.user = User.objects.get()
+        request.user.check_password("old")
         request.user.set_password("new")
         request.user.save()
         auth.update_session_auth_hash(request, request.user)
@@ -270,6 +272,12 @@ class AccountTest(Case):
             self.ann.save()
             transaction.set_rollback(True)
         self.assertEqual(name_of(client), "ann")
+
+    def test_a_password_change_that_first_upgrades_the_old_hash_keeps_its_browser(self):
+        User.objects.update(password=make_password("old", salt="short"))
+        client = logged_in(User.objects.get())
+        client.get("/password")
+        self.assertEqual((name_of(client), device_count(self.ann)), ("ann", 1))
 
     def test_a_model_with_its_own_hash_keeps_its_devices(self):
         with patch.object(User, "get_session_auth_hash", return_value="constant"):

@@ -70,11 +70,13 @@ def _end_after_new_password(user: str, auth_hash: str) -> None:
     get_logins().end_all(user, own.login if own is not None else None)
 
     def end_own() -> None:
-        if own is not None and own.login and own.login.user == user and own.is_outdated_by(auth_hash):
+        if own is not None and own.login and own.login.user == user and own.is_outdated_by(context.auth_hashes[user]):
             get_logins().drop(own.login)
 
     # Outside a request, nothing tells when the caller has finished with its session.
     if context.is_request:
+        # A password can change twice, because checking the old one upgrades an outdated hash.
+        context.auth_hashes[user] = auth_hash
         context.at_end(end_own)
 
 

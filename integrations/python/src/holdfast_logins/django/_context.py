@@ -26,6 +26,8 @@ class Context:
     """The object whose `check_password` has last succeeded."""
     authenticated_id: str | None = None
     """The primary key of a verified user whom Channels has logged in. The record follows when the session is saved."""
+    auth_hashes: dict[str, str] = field(default_factory=dict)
+    """For each user whose password the request has changed, the session hash of the last change."""
     _sessions: WeakValueDictionary[int, CheckedSession] = field(default_factory=WeakValueDictionary)
     _last_steps: list[Callable[[], None]] = field(default_factory=list)
 
