@@ -1,5 +1,6 @@
 """What the conformance test cannot see over HTTP. These tests use the stand-in, as an application's own tests would."""
 
+import asyncio
 import pickle
 import time
 from datetime import timedelta
@@ -38,6 +39,7 @@ from django.contrib.auth.models import User
 from django.contrib.sessions.backends import db
 from django.core import checks, mail
 from django.core.management import CommandError, call_command
+from django.core.signals import request_started
 from django.db import connection, transaction
 from django.http import HttpRequest, HttpResponse
 from django.test import Client, SimpleTestCase, TransactionTestCase, override_settings
@@ -278,6 +280,17 @@ class AccountTest(Case):
         client = logged_in(User.objects.get())
         client.get("/password")
         self.assertEqual((name_of(client), device_count(self.ann)), ("ann", 1))
+
+    async def test_a_request_is_known_although_its_signal_runs_in_another_task(self):
+        await self.async_client.aforce_login(self.ann)
+        send = request_started.asend
+        # This is how Django 5.2 and 6.0 send a signal under ASGI.
+        with patch.object(request_started, "asend", lambda **named: asyncio.create_task(send(**named))):
+            for action in ("/password", "/move"):
+                await asyncio.create_task(self.async_client.get(action))
+                self.assertEqual((await self.async_client.get("/")).content, b"ann")
+            await asyncio.create_task(self.async_client.get("/delete"))
+        self.assertEqual(await logins.adevices_of(self.ann), [])
 
     def test_a_model_with_its_own_hash_keeps_its_devices(self):
         with patch.object(User, "get_session_auth_hash", return_value="constant"):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Callable
 from contextvars import ContextVar
 from dataclasses import dataclass, field
@@ -55,18 +56,25 @@ class Context:
 
 
 _context: ContextVar[Context | None] = ContextVar("holdfast_logins", default=None)
+# Under ASGI, Django before 6.1 sends `request_started` in a task of its own, whose context variables are lost. The
+# request's synchronous code all runs in one thread, so the session middleware takes the context over from there.
+_asgi_thread = threading.local()
 
 
 def current_context() -> Context:
     context = _context.get()
-    if context is None:
-        _context.set(context := Context())
+    if context is None or not context.is_request:
+        started: Context | None = getattr(_asgi_thread, "context", None)
+        context = started if started and started.is_request else context or Context()
+        _context.set(context)
     return context
 
 
 @receiver(request_started)
-def _start(**_: object) -> None:
-    _context.set(Context(is_request=True))
+def _start(scope: object = None, **_: object) -> None:
+    _context.set(context := Context(is_request=True))
+    if scope is not None:
+        _asgi_thread.context = context
 
 
 @receiver(request_finished)
