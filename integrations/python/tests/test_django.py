@@ -41,6 +41,7 @@ from django.core import checks, mail
 from django.core.management import CommandError, call_command
 from django.core.signals import request_started
 from django.db import connection, transaction
+from django.db.models.signals import pre_save
 from django.http import HttpRequest, HttpResponse
 from django.test import Client, SimpleTestCase, TransactionTestCase, override_settings
 from django.test.utils import setup_test_environment
@@ -291,6 +292,16 @@ class AccountTest(Case):
                 self.assertEqual((await self.async_client.get("/")).content, b"ann")
             await asyncio.create_task(self.async_client.get("/delete"))
         self.assertEqual(await logins.adevices_of(self.ann), [])
+
+    def test_saving_a_cached_copy_of_the_user_ends_nothing(self):
+        cached = []
+        pre_save.connect(remember := lambda instance, **_: cached.append(pickle.dumps(instance)), User)
+        self.addCleanup(pre_save.disconnect, remember, User)
+        self.ann.set_password("new")
+        self.ann.save()
+        client = logged_in(self.ann)
+        pickle.loads(cached[0]).save()  # noqa: S301
+        self.assertEqual(name_of(client), "ann")
 
     def test_a_model_with_its_own_hash_keeps_its_devices(self):
         with patch.object(User, "get_session_auth_hash", return_value="constant"):

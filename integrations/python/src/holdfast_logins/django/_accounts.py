@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import wraps
 from typing import Any
+from weakref import WeakValueDictionary
 
 from django.apps import apps
 from django.contrib.auth import HASH_SESSION_KEY, get_user_model
@@ -16,8 +17,13 @@ from ._context import current_context
 from ._settings import get_logins
 from ._users import record_user
 
-NEW_HASH = "_holdfast_new_hash"
 Method = Callable[..., Any]
+# The objects whose new password is not saved yet. An attribute would also mark their copies, as in a cache.
+_with_new_password: WeakValueDictionary[tuple[int, object], Any] = WeakValueDictionary()
+
+
+def _password_key(user: object) -> tuple[int, object]:
+    return id(user), vars(user).get("password")
 
 
 def _noting_success(check: Method) -> Method:
@@ -43,10 +49,10 @@ def _anoting_success(check: Method) -> Method:
 def _noting_hash(setter: Method) -> Method:
     @wraps(setter)
     def wrapper(self: AbstractBaseUser, *args: Any, **kwargs: Any) -> Any:
-        earlier = vars(self).get("password")
+        earlier = _password_key(self)
         result = setter(self, *args, **kwargs)
-        if vars(self).get("password") != earlier:
-            setattr(self, NEW_HASH, self.password)
+        if (key := _password_key(self)) != earlier:
+            _with_new_password[key] = self
         return result
 
     return wrapper
@@ -83,8 +89,8 @@ def _end_after_new_password(user: str, auth_hash: str) -> None:
 def _on_save(instance: Any, created: bool, using: str, update_fields: frozenset[str] | None, **_: object) -> None:
     if update_fields is not None and "password" not in update_fields:
         return
-    new_hash = vars(instance).pop(NEW_HASH, None)
-    if created or new_hash is None or new_hash != instance.password or not _password_ends_sessions(type(instance)):
+    is_new = _with_new_password.pop(_password_key(instance), None) is not None
+    if created or not is_new or not _password_ends_sessions(type(instance)):
         return
     user, auth_hash = record_user(instance), instance.get_session_auth_hash()
     # Django has ended these logins itself, so a failure is only logged.
