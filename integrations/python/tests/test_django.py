@@ -15,7 +15,7 @@ settings.configure(
     SECRET_KEY="first",
     PASSWORD_HASHERS=["django.contrib.auth.hashers.MD5PasswordHasher"],
     ROOT_URLCONF=__name__,
-    DATABASES={"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"}},
+    DATABASES={name: {"ENGINE": "django.db.backends.sqlite3", "NAME": ":memory:"} for name in ("default", "archive")},
     INSTALLED_APPS=[
         "django.contrib.contenttypes",
         "django.contrib.auth",
@@ -40,7 +40,7 @@ from django.contrib.sessions.backends import db
 from django.core import checks, mail
 from django.core.management import CommandError, call_command
 from django.core.signals import request_started
-from django.db import connection, transaction
+from django.db import connections, transaction
 from django.db.models.signals import pre_save
 from django.http import HttpRequest, HttpResponse
 from django.test import Client, SimpleTestCase, TransactionTestCase, override_settings
@@ -54,7 +54,8 @@ from holdfast_logins.django._settings import get_logins
 from holdfast_logins.django.sessions import SessionStore, _create_store
 
 setup_test_environment()
-connection.creation.create_test_db(verbosity=0)
+for connection in connections.all():
+    connection.creation.create_test_db(verbosity=0)
 
 
 def view(request, action=""):
@@ -252,6 +253,8 @@ class SessionTest(Case):
 
 
 class AccountTest(Case):
+    databases = "__all__"
+
     def test_an_unusable_password_ends_the_devices(self):
         logged_in(self.ann)
         self.ann.set_unusable_password()
@@ -302,6 +305,24 @@ class AccountTest(Case):
         client = logged_in(self.ann)
         pickle.loads(cached[0]).save()  # noqa: S301
         self.assertEqual(name_of(client), "ann")
+
+    def test_a_user_with_the_same_id_in_another_database_ends_nothing(self):
+        client = logged_in(self.ann)
+        other = User.objects.using("archive").create(pk=self.ann.pk, username="bob")
+        other.set_password("new")
+        other.save()
+        other.delete()
+        self.assertEqual(name_of(client), "ann")
+
+    @override_settings(TENANT_APPS=["django.contrib.auth"])
+    def test_a_tenant_ends_nothing_while_its_ids_are_also_those_of_other_tenants(self):
+        for options, expected in [({}, 1), ({"USER": lambda user: f"acme:{user.pk}"}, 0)]:
+            is_installed = patch("django.apps.apps.is_installed", return_value=True)
+            with override_settings(HOLDFAST_LOGINS={**OPTIONS, **options}), is_installed:
+                logged_in(self.ann)
+                self.ann.set_password("new")
+                self.ann.save()
+                self.assertEqual(device_count(self.ann), expected)
 
     def test_a_model_with_its_own_hash_keeps_its_devices(self):
         with patch.object(User, "get_session_auth_hash", return_value="constant"):

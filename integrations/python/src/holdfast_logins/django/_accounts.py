@@ -10,12 +10,12 @@ from weakref import WeakValueDictionary
 from django.apps import apps
 from django.contrib.auth import HASH_SESSION_KEY, get_user_model
 from django.contrib.auth.base_user import AbstractBaseUser
-from django.db import transaction
+from django.db import router, transaction
 from django.db.models.signals import post_save, pre_delete
 
 from ._context import current_context
-from ._settings import get_logins
-from ._users import record_user
+from ._settings import get_logins, option
+from ._users import has_users_by_tenant, record_user
 
 Method = Callable[..., Any]
 # The objects whose new password is not saved yet. An attribute would also mark their copies, as in a cache.
@@ -64,6 +64,11 @@ def _password_ends_sessions(model: type) -> bool:
     return all(getattr(model, name, None) is getattr(AbstractBaseUser, name, None) for name in names)
 
 
+def _owns_its_id(user: Any, database: str) -> bool:
+    """In another database, or with tenants but without USER, the records with this ID can be somebody else's."""
+    return database == router.db_for_write(type(user)) and (option("USER") is not None or not has_users_by_tenant())
+
+
 def _end_after_new_password(user: str, auth_hash: str) -> None:
     """Spares the running request's login until the request ends, because its view may keep it valid."""
     context = current_context()
@@ -90,7 +95,7 @@ def _on_save(instance: Any, created: bool, using: str, update_fields: frozenset[
     if update_fields is not None and "password" not in update_fields:
         return
     is_new = _with_new_password.pop(_password_key(instance), None) is not None
-    if created or not is_new or not _password_ends_sessions(type(instance)):
+    if created or not is_new or not _password_ends_sessions(type(instance)) or not _owns_its_id(instance, using):
         return
     user, auth_hash = record_user(instance), instance.get_session_auth_hash()
     # Django has ended these logins itself, so a failure is only logged.
@@ -98,6 +103,8 @@ def _on_save(instance: Any, created: bool, using: str, update_fields: frozenset[
 
 
 def _on_delete(instance: Any, using: str, **_: object) -> None:
+    if not _owns_its_id(instance, using):
+        return
     user = record_user(instance)
     transaction.on_commit(lambda: get_logins().end_all(user), using, robust=True)
 
