@@ -142,6 +142,17 @@ class SessionTest(Case):
             request.session.save()
             self.assertEqual(auth.SESSION_KEY in SessionStore(request.session.session_key), not is_ended)
 
+    def test_a_password_logs_in_again_although_the_login_had_ended(self):
+        bob = User.objects.create_user("bob", password="secret")
+        request = request_of(logged_in(bob))
+        logins.end_all_devices(bob)
+        auth.logout(request)
+        auth.login(request, auth.authenticate(username="bob", password="secret"))
+        logins.start(request, is_authenticated=True)
+        request.session.save()
+        self.assertIn(auth.SESSION_KEY, SessionStore(request.session.session_key))
+        self.assertEqual(device_count(bob), 1)
+
     def test_a_new_secret_key_ends_no_device(self):
         phone, laptop = logged_in(self.ann), logged_in(self.ann)
         with override_settings(SECRET_KEY="second", SECRET_KEY_FALLBACKS=["first"]):

@@ -27,6 +27,8 @@ class Claim:
     authenticated_at: float = 0
     is_new: bool = field(default=False, compare=False)
     """Whether the running request has created the record. It is not stored."""
+    is_ended: bool = field(default=False, compare=False)
+    """Whether the running request has logged out, and found that somebody had ended the login. It is not stored."""
 
 
 @dataclass(frozen=True)

@@ -182,7 +182,7 @@ class Logins:
         Logs the user in, in a request that has been `admitted` with that login, or is anonymous. The function for the
         limit gets `account`. `is_authenticated` says that the request has presented this user's credentials.
         """
-        if admitted and is_authenticated and admitted.claims[0].user != user:
+        if admitted and is_authenticated and (admitted.claims[0].user != user or admitted.claims[0].is_ended):
             self.end(admitted)
             admitted = None
         if admitted and (repeated := admitted.up_to(user)):
@@ -216,7 +216,9 @@ class Logins:
         # The target of an impersonation keeps her transition record, because none of her devices ends.
         transition = self._key("t", login.claims[0].user)
         existed = {key: self._records.delete(key) for key in dict.fromkeys([transition, *keys])}
-        return None if all(existed[key] for key in keys) else login
+        if all(existed[key] for key in keys):
+            return None
+        return Login(tuple(replace(claim, is_ended=True) for claim in login.claims))
 
     def drop(self, login: Login) -> None:
         """Deletes the records of a session that the framework has ended, except for a shared transition record."""
