@@ -84,7 +84,7 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
         'rule-8',
         'the test for a session',
         ' and request.session.get(SESSION_KEY) is not None:',
-        ':\n        request.session[SESSION_KEY] = str(_["user"].pk)',
+        ':\n        request.session[SESSION_KEY] = str(user.pk)',
       ),
       inSession(
         'rule-9',
