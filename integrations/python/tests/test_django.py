@@ -153,6 +153,12 @@ class SessionTest(Case):
         self.assertIn(auth.SESSION_KEY, SessionStore(request.session.session_key))
         self.assertEqual(device_count(bob), 1)
 
+    def test_a_log_filter_can_read_the_session_that_is_being_refused(self):
+        session, seen = logged_in(self.ann).session, []
+        logins.end_all_devices(self.ann)
+        with patch("holdfast_logins._logins.logger.info", lambda *_: seen.append(session.get(auth.SESSION_KEY))):
+            self.assertEqual((session.get(auth.SESSION_KEY), seen), (None, [None]))
+
     def test_a_new_secret_key_ends_no_device(self):
         phone, laptop = logged_in(self.ann), logged_in(self.ann)
         with override_settings(SECRET_KEY="second", SECRET_KEY_FALLBACKS=["first"]):

@@ -102,7 +102,7 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
       inSession('rule-14', 'the proof of a password', 'user is context.verified_user', 'False'),
       inSession('rule-14', 'the need for a proof', 'user is context.verified_user', 'context.verified_user'),
       inSession('rule-15', "the function's ID in a session", 'if logins.has_user_function else', 'if False else'),
-      inSession('expiry', 'KEEPTTL', 'keeps_expiry=not self._renews_when_loaded()', 'keeps_expiry=False'),
+      inSession('expiry', 'KEEPTTL', 'keeps_expiry=keeps_expiry', 'keeps_expiry=False'),
       inSession('expiry', 'a new expiry at a save', 'if login.secrets and not is_close:', 'if False:'),
       inSession('destroyed-session', 'the end of its record', 'get_logins().drop(login)', 'pass'),
       inAccounts('rule-16', 'the hook for a password', 'post_save.connect(_on_save, model)', 'pass'),

@@ -8,7 +8,7 @@ import math
 import re
 import secrets
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from datetime import timedelta
 from itertools import islice
@@ -132,10 +132,15 @@ class Logins:
         ]
         return self._records.check(checks)
 
-    def admit(self, login: Login, *, keeps_expiry: bool = False) -> bool:
-        """`keeps_expiry` is for a request that does not renew its session."""
+    def admit(self, login: Login, *, keeps_expiry: bool = False, forget: Callable[[], None] | None = None) -> bool:
+        """
+        `keeps_expiry` is for a request that does not renew its session. `forget` runs before a refusal is logged,
+        because an application's log filter may ask for the user.
+        """
         if self.check(login, keeps_expiry=keeps_expiry):
             return True
+        if forget:
+            forget()
         if login.secrets:
             logger.info("Refused a login of user %r: its record was ended or has expired.", login.user)
         else:

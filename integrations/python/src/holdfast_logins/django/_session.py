@@ -185,7 +185,8 @@ class CheckedSession(SessionBase):
         login = Login.load(data.get(SESSION_FIELD), user) or Login.without_secret(user)
         # If this request has created the record, only its own `Login` knows that the check is no return.
         login = next((one.login for one in current_context().sessions() if one.login == login), None) or login
-        return login if get_logins().admit(login, keeps_expiry=not self._renews_when_loaded()) else None
+        keeps_expiry = not self._renews_when_loaded()
+        return login if get_logins().admit(login, keeps_expiry=keeps_expiry, forget=self.clear) else None
 
     def _renews_when_loaded(self) -> bool:
         """Django's own engines renew a session only when they save it. Others might do so when they load it."""
