@@ -68,7 +68,12 @@ def view(request, action=""):
         auth.update_session_auth_hash(request, request.user)
         return HttpResponse()
     name = request.user.username
-    if action:
+    if action.startswith("steps:"):
+        earlier = User.objects.get(username=name)
+        steps = {"login": lambda: auth.login(request, User.objects.create(username="bob")), "delete": earlier.delete}
+        for step in action.split(":")[1:]:
+            steps[step]()
+    elif action:
         request.session.delete()
     if action == "move":
         request.session.create()
@@ -347,6 +352,18 @@ class AccountTest(Case):
             self.ann.set_password("new")
             self.ann.save()
             self.assertEqual(name_of(client), "ann")
+
+    def test_a_guest_who_signs_up_stays_logged_in_although_the_request_deletes_the_guest(self):
+        for steps in ["login:delete", "delete:login"]:
+            guest = User.objects.create(username="guest")
+            client, _ = logged_in(guest), logged_in(guest)
+            client.get(f"/steps:{steps}")
+            self.assertEqual((name_of(client), device_count(guest)), ("bob", 1))
+            User.objects.get(username="bob").delete()
+
+    def test_deleting_the_own_account_leaves_no_device(self):
+        logged_in(self.ann).get("/steps:delete")
+        self.assertEqual(device_count(self.ann), 0)
 
     def test_an_outage_fails_no_deletion(self):
         with patch.object(MemoryRecords, "delete_user", side_effect=ServerError), self.assertLogs("django.db"):

@@ -102,11 +102,27 @@ def _on_save(instance: Any, created: bool, using: str, update_fields: frozenset[
     transaction.on_commit(lambda: _end_after_new_password(user, auth_hash), using, robust=True)
 
 
+def _end_after_deletion(user: str) -> None:
+    """A sign-up may delete its guest. The new login counts as an impersonation, so it needs the guest's record."""
+    context = current_context()
+    own = next(iter(context.sessions()), None) if context.is_request else None
+    spared = own.login if own is not None and own.login and own.login.up_to(user) else None
+    get_logins().end_all(user, spared)
+
+    def end_own() -> None:
+        login = own.login if own is not None else None
+        if login and login.up_to(user) and (login.user == user or not login.claims[-1].is_new):
+            get_logins().drop(login)
+
+    if spared:
+        context.at_end(end_own)
+
+
 def _on_delete(instance: Any, using: str, **_: object) -> None:
     if not _owns_its_id(instance, using):
         return
     user = record_user(instance)
-    transaction.on_commit(lambda: get_logins().end_all(user), using, robust=True)
+    transaction.on_commit(lambda: _end_after_deletion(user), using, robust=True)
 
 
 def watch_accounts() -> None:
