@@ -240,8 +240,9 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     const previousId = hasNewSecret && this.#req.sessionID === this.#loadedId ? this.#loadedId : undefined;
     if (previousId !== undefined) {
       this.#checkHeaders();
-      const data = { ...this.#session() };
-      await this.#call('regenerate').finally(() => Object.assign(this.#session(), data));
+      // A handler whose response is held may still change the session, so it is copied only afterwards.
+      const previous = this.#session();
+      await this.#call('regenerate').finally(() => Object.assign(this.#session(), previous));
     }
     this.#state = state;
     this.#session()[this.#field] = state;
@@ -272,7 +273,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     try {
       return await work();
     } catch (error) {
-      this.#forget();
+      // The request's other guards must not take the missing session for a logout.
+      for (let one = this.#req.logins; one instanceof SessionLogins; one = one.#earlier) one.#forget();
       this.#req.session = undefined;
       this.#req.sessionID = undefined;
       throw error;

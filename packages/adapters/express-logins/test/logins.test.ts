@@ -168,6 +168,38 @@ describe('expressLogins', () => {
     assert.throws(() => customers.of({} as never), /has passed this middleware/);
   });
 
+  for (const order of ['first', 'last']) {
+    it(`keeps one guard's login if the ${order} guard fails`, async () => {
+      const limit = () => Promise.reject(Object.assign(new Error('no plan'), { status: 502 }));
+      const staff = expressLogins({ ...memory, prefix: 'staff:', user: (data) => Reflect.get(data, 'staffId'), limit });
+      const logIn: RequestHandler = async (req, _res, next) => {
+        if (req.path === '/staff') fields(req).staffId = 'bob';
+        if (req.path === '/staff') await staff.of(req).start();
+        next();
+      };
+      const guards = order === 'first' ? [staff, expressLogins(memory)] : [expressLogins(memory), staff];
+      const browser = (await serve(sessions(), ...guards, logIn))();
+      assert.deepEqual([await browser('login/ann'), await browser('staff'), await browser('user')], [null, 502, 'ann']);
+    });
+  }
+
+  it("keeps what a streaming handler stores while the package changes the session's ID", async () => {
+    const store = new session.MemoryStore();
+    const { destroy } = store;
+    const stream: RequestHandler = (req, res, next) => {
+      if (req.path !== '/events') return void (req.path === '/cart' ? res.json(fields(req).cart ?? null) : next());
+      store.destroy = (...words) => {
+        fields(req).cart = 'book';
+        destroy.apply(store, words);
+        res.end('null');
+      };
+      fields(req).userId = 'ann';
+      res.flushHeaders();
+    };
+    const browser = (await serve(sessions(store), expressLogins(memory), stream))();
+    assert.deepEqual([await browser('events'), await browser('user'), await browser('cart')], [null, 'ann', 'book']);
+  });
+
   it('keeps the response of a login whose handler also calls next', async () => {
     const early: RequestHandler = (req, res, next) => {
       if (req.path !== '/early') return next();
