@@ -21,7 +21,7 @@ export const removals: readonly Removal[] = [
   removal('rule-2', 'a new session ID for a new secret', [session, 'hasNewSecret && this.#req', 'false && this.#req']),
   removal('rule-2', 'emptying a refused session', [
     store,
-    'await remove(id);\n        return null;',
+    'if (isUse) await remove(id);\n        return null;',
     'return { ...data, userId: undefined };',
   ]),
   removal('rule-3', 'failing on an error', [

@@ -1,13 +1,13 @@
 import type { LoginsOptions } from './options.ts';
-import type { CheckKind, Records } from './records.ts';
+import type { CheckKind, Login, Records } from './records.ts';
 import { type Data, fieldOf, hasAnyState, logRefusal, type State, stateOf, userOf } from './session-state.ts';
 
 /** What a guard must know about a request that is passing its middleware. */
 export interface RunningRequest {
   /** Whether it has saved a login under this session ID, and has not recorded it yet. */
   isLoggingIn(id: string): boolean;
-  /** Whether it has loaded the session with this ID, and has since destroyed or replaced it. */
-  hasLeft(id: string): boolean;
+  /** Whether it has this login without the session of this ID, which it has destroyed or replaced, or has outlived by "remember me". */
+  holdsElsewhere(login: Login, id: string): boolean;
 }
 
 /** One result of `expressLogins`, as the sessions' store sees it. */
@@ -44,10 +44,11 @@ export class Guard {
     return false;
   }
 
-  /** Ends the logins of a destroyed session, unless its own request is running, which settles them. */
+  /** Ends the logins of a destroyed session, except those that a running request has taken over, and will settle. */
   async endLogins(id: string, data: Data): Promise<void> {
-    if ([...this.running].some((one) => one.hasLeft(id))) return;
-    await Promise.all(this.#stored(data)?.chain.map((login) => this.records.delete(login)) ?? []);
+    const running = [...this.running];
+    const ended = this.#stored(data)?.chain.filter((login) => !running.some((one) => one.holdsElsewhere(login, id)));
+    await Promise.all(ended?.map((login) => this.records.delete(login)) ?? []);
   }
 
   /** Restarts the TTLs of a saved session's records. */

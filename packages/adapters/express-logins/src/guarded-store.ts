@@ -51,7 +51,8 @@ function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
     try {
       for (const guard of guards) {
         if (await guard.admits(id, data, isUse ? kind : 'look')) continue;
-        await remove(id);
+        // Another reader may have the session of an application without the package, or of a login that is not recorded yet.
+        if (isUse) await remove(id);
         return null;
       }
     } catch (error) {

@@ -72,8 +72,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     return this.#req.sessionID === id && !this.isSettled;
   }
 
-  hasLeft(id: string): boolean {
-    return this.#loadedId === id && this.#req.session?.id !== id;
+  holdsElsewhere({ secret }: Login, id: string): boolean {
+    return this.#req.session?.id !== id && this.#state.chain.some((login) => login.secret === secret);
   }
 
   /** Checks the session's records, unless the store just has, and empties the session if one is gone. */

@@ -46,6 +46,32 @@ describe("expressLogins and the sessions' store", () => {
     }
   });
 
+  it('destroys no session that is only read, such as that of an application without the package', async () => {
+    const store = new session.MemoryStore();
+    const theirs = Object.assign(new session.MemoryStore(), { sessions: Reflect.get(store, 'sessions') });
+    expressLogins({ ...watchedClient().options, store });
+    const browser = (await serve(sessions(theirs)))();
+    await browser('login/ann');
+    const [id = ''] = Object.keys(theirs.sessions);
+    assert.deepEqual([await promisify(store.get)(id), await browser('user')], [null, 'ann']);
+  });
+
+  it('keeps a remembered login that destroys its earlier session', async () => {
+    const store = new session.MemoryStore();
+    const closeBrowser: RequestHandler = (req, _res, next) => {
+      if (req.path === '/resume/ann') req.headers.cookie = req.headers.cookie?.replace('connect.sid', 'gone');
+      next();
+    };
+    const destroyOthers: RequestHandler = async (req, _res, next) => {
+      const ids = req.path === '/kinds' ? Object.keys((await promisify(store.all).call(store)) ?? {}) : [];
+      for (const id of ids) if (id !== req.sessionID) await promisify(store.destroy)(id);
+      next();
+    };
+    const browser = (await serve(closeBrowser, sessions(store), expressLogins(memory), destroyOthers))();
+    for (const route of ['remember/ann', 'resume/ann']) await browser(route);
+    assert.deepEqual([await browser('kinds'), await browser('user')], [['device'], 'ann']);
+  });
+
   it('checks once for each of two guards in one session', async () => {
     const [store, { commands, options }] = [new session.MemoryStore(), watchedClient()];
     const guards = ['shop:', 'admin:'].map((prefix) => expressLogins({ ...options, prefix, store }));
