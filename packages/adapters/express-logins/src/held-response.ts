@@ -24,6 +24,15 @@ const abandonedHeaders = [
   ...['cache-control', 'etag', 'last-modified', 'location', 'transfer-encoding'],
 ];
 
+/**
+ * Express replaces a response's prototype, after which V8 copies the response's hidden class for each new property. Deleting a property
+ * makes V8 use a dictionary instead, which saves a tenth of a small page's CPU time.
+ */
+function makeCheapToExtend(res: ServerResponse): void {
+  const { sendDate } = res;
+  if (Object.hasOwn(res, 'sendDate') && Reflect.deleteProperty(res, 'sendDate')) res.sendDate = sendDate;
+}
+
 export class HeldResponse {
   readonly #res: ServerResponse;
   readonly #work: Work;
@@ -43,6 +52,7 @@ export class HeldResponse {
   }
 
   intercept(): void {
+    makeCheapToExtend(this.#res);
     const methods = this.#res as unknown as Methods;
     for (const name of methodNames) {
       const method = methods[name];

@@ -1,5 +1,5 @@
 /** The keys and commands of docs/reference/login-records.md. Nothing here knows Express. */
-import { createHash, randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import type { Send } from './connection.ts';
 import { type Device, deviceOf, folded, groupOf, type Row } from './devices.ts';
 import { misconfigured } from './errors.ts';
@@ -42,8 +42,7 @@ function cleaned(header = ''): string {
 
 export function idOf({ user, secret, isImpersonation }: Login): string {
   const letter = secret === undefined ? 't' : isImpersonation ? 'i' : 'd';
-  const hash = createHash('sha256').update(secret ?? user);
-  return letter + hash.digest('hex').slice(0, 31);
+  return letter + hash('sha256', secret ?? user).slice(0, 31);
 }
 
 export class Records {
