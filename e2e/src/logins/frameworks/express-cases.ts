@@ -142,9 +142,44 @@ async function fixedExpiry(site: Site): Promise<void> {
   assert.ok((await site.redis.pttl(key)) > 86_400_000, 'the record expires before its saved session');
 }
 
+/** A customer's login and that of a member of staff share a session, and each has its own record. */
+async function twoGuards(site: Site): Promise<void> {
+  await using app = await (await spawnWith(site, 'ADD_ONS')).listening();
+  const [ann, bob, browser] = [await app.register(), await app.register('bob'), new Browser()];
+  const users = async () => JSON.parse((await app.call(browser, 'staff/users')).body);
+  await app.call(browser, 'staff/customer', { name: ann.name });
+  assert.equal((await app.send(browser, 'staff/code')).status, 500, 'a login without a user must fail');
+  assert.deepEqual(await users(), [ann.name, null], "one guard's failure ended the other's login");
+  for (const route of ['staff/password', 'staff/code']) await app.call(browser, route, { name: bob.name });
+  assert.deepEqual(await users(), [ann.name, bob.name], "one guard's login ended the other's");
+  const records = [await site.keys(ann), await site.keys(bob), await site.keys(bob, `${site.prefix}staff:`)];
+  assert.deepEqual(
+    records.map(({ length }) => length),
+    [1, 0, 1],
+    'a login was recorded by the wrong guard',
+  );
+  await site.deleteUser(bob);
+  assert.equal((await users())[1], null, "the second guard's login outlived its deletion");
+}
+
+/** The user is in the session after the first factor, as with passport-totp. */
+async function lateSecondFactor(site: Site): Promise<void> {
+  await using app = await (await spawnWith(site, 'ADD_ONS')).listening();
+  const [{ name }, owner, other] = [await app.register(), new Browser(), new Browser()];
+  const userAfter = async (browser: Browser, ...routes: string[]) => {
+    for (const route of routes) await app.call(browser, `staff/${route}`, { name });
+    return JSON.parse((await app.call(browser, 'staff/users')).body)[1];
+  };
+  assert.equal(await userAfter(owner, 'password', 'code'), name);
+  assert.deepEqual([await userAfter(other, 'password'), await userAfter(owner)], [null, name], 'a password evicted');
+  assert.deepEqual([await userAfter(other, 'code'), await userAfter(owner)], [name, null], 'the limit does not hold');
+}
+
 export const expressCases: Readonly<Record<string, Case>> = {
   sockets: { run: sockets, isSlow: true },
   responses: { run: responses, isSlow: true, needs: 'tap' },
   'store-readers': { run: storeReaders },
   'fixed-expiry': { run: fixedExpiry, isSlow: true },
+  guards: { run: twoGuards, isSlow: true },
+  'late-second-factor': { run: lateSecondFactor, isSlow: true },
 };

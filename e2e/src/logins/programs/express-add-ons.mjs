@@ -1,4 +1,4 @@
-// With `ADD_ONS`, the application also has Socket.IO, and logins whose responses begin in other ways than with `res.end`.
+// With `ADD_ONS`, the application also has Socket.IO, a second guard, and logins whose responses begin in other ways than with `res.end`.
 import { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 
@@ -23,6 +23,34 @@ export function loginRoutes(require, logIn) {
     '/trpc',
     createExpressMiddleware({ router: trpc.router({ login }), createContext: (both) => both }),
   );
+}
+
+/** A second guard for members of staff, who have one device and a second factor. Each route replies both guards' users. */
+export function staffRoutes(require, store, customers, auth) {
+  const staff = require('holdfast/express-logins').expressLogins({
+    url: process.env.LOGINS_URL,
+    prefix: `${process.env.PREFIX}staff:`,
+    store,
+    limit: 1,
+    user: (session) => session.hasSecondFactor === true && session.staffId,
+  });
+  const authenticated = (guard, req, next) => guard.of(req).start({ isAuthenticated: true }).then(next, next);
+  return require('express')
+    .Router()
+    .use(staff)
+    .get('/customer', (req, _res, next) => {
+      auth.setUser(req, req.query.name);
+      authenticated(customers, req, next);
+    })
+    .get('/password', (req, _res, next) => {
+      req.session.staffId = req.query.name;
+      next();
+    })
+    .get('/code', (req, _res, next) => {
+      req.session.hasSecondFactor = true;
+      authenticated(staff, req, next);
+    })
+    .use((req, res) => res.json([auth.userOf(req) ?? null, req.session.hasSecondFactor ? req.session.staffId : null]));
 }
 
 /** Admits only users, and replies to `reload` whether their session is still there. */

@@ -169,6 +169,7 @@ const routes = {
 
 if (logins) app.use((await import(resolve('devices.mjs'))).devices);
 if (addOns) app.use(addOns.loginRoutes(require, auth.logIn));
+if (addOns) app.use('/staff', addOns.staffRoutes(require, recipe.store, logins, auth));
 app.use(async (req, res, next) => {
   const [, route, argument] = req.path.split('/');
   if (!Object.hasOwn(routes, route)) return next();
