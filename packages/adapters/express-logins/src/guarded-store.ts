@@ -22,10 +22,15 @@ export function guardStore(store: SessionStore, guard: Guard): void {
   if (!guards.includes(guard)) guards.push(guard);
 }
 
-/** How a request checks its own session. With connect-redis's `disableTouch`, only a save moves a session's expiry. */
+/** How a request checks its own session. */
 export function checkKindOf(store: SessionStore | undefined): CheckKind {
-  const { disableTouch, disableTTL } = (store ?? {}) as { disableTouch?: boolean; disableTTL?: boolean };
-  return disableTouch && !disableTTL ? 'use, keeping the expiry' : 'use';
+  return fixedTtlOf(store) === undefined ? 'use' : 'use, keeping the expiry';
+}
+
+/** With connect-redis's `disableTouch`, only a save moves a session's expiry. @returns that store's default TTL in seconds, if it has one */
+export function fixedTtlOf(store: SessionStore | undefined): number | undefined {
+  const { disableTouch, disableTTL, ttl = 0 } = (store ?? {}) as Record<string, unknown>;
+  return disableTouch && !disableTTL && typeof ttl === 'number' ? ttl : undefined;
 }
 
 /**

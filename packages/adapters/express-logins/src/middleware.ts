@@ -69,6 +69,7 @@ export function expressLogins(options: LoginsOptions): Logins {
 }
 
 function middlewareOf(guard: Guard): (req: Request, res: ServerResponse, next: Next) => void {
+  const { log = console.warn } = guard.options;
   let hasWarned = false;
   return (req, res, next) => {
     // A router may be passed twice, which must not cost a second check.
@@ -80,13 +81,14 @@ function middlewareOf(guard: Guard): (req: Request, res: ServerResponse, next: N
     }
     const logins = new SessionLogins(req, res, guard);
     req.logins = logins;
-    const forget = (): void => void guard.running.delete(logins);
     // The imitated response to a WebSocket's handshake has no socket, and never closes.
     if (res.socket && !res.closed) {
       guard.running.add(logins);
-      res.on('close', forget);
+      res.on('close', () => {
+        if (guard.running.delete(logins)) logins.settleUnfinished().catch((error) => log(String(error)));
+      });
     }
-    new HeldResponse(res, logins, forget, next).intercept();
+    new HeldResponse(res, logins, () => guard.running.delete(logins), next).intercept();
     logins.admit().then(() => next(), next);
   };
 }

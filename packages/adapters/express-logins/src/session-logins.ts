@@ -3,7 +3,7 @@ import type { Session, SessionData } from 'express-session';
 import type { Device } from './devices.ts';
 import { LoginsError, misconfigured } from './errors.ts';
 import type { Guard, RunningRequest } from './guard.ts';
-import { checkKindOf } from './guarded-store.ts';
+import { checkKindOf, fixedTtlOf } from './guarded-store.ts';
 import { checkPositive, type LoginsOptions, limitOf, type SessionStore } from './options.ts';
 import { idOf, type Login, type Records } from './records.ts';
 import { readRemembered, writeRemembered } from './remember-cookie.ts';
@@ -110,6 +110,13 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     if (await this.#orDetach(async () => this.#user() !== undefined)) return this.start();
     delete this.#req.session?.[this.#field];
     await this.#logOutFrom(0);
+  }
+
+  /** Records a logout whose response was closed before its end, as an event stream's is. */
+  async settleUnfinished(): Promise<void> {
+    // Before the headers, a session without a user may be halfway through a login, which must find its chain unchanged.
+    if ((this.#req.session && !this.#hasSentHeaders()) || this.#user() !== undefined) return;
+    await Promise.all(this.#state.chain.map((login) => this.#records.logOut(login)));
   }
 
   start({ isAuthenticated = false } = {}): Promise<void> {
@@ -300,9 +307,13 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     return login;
   }
 
+  /** The response's own `headersSent` is also true while the middleware holds it back. */
+  #hasSentHeaders(): boolean {
+    return Reflect.get(Object.getPrototypeOf(this.#res), 'headersSent', this.#res);
+  }
+
   #checkHeaders(): void {
-    // The response's own `headersSent` is also true while the middleware holds it back.
-    if (Reflect.get(Object.getPrototypeOf(this.#res), 'headersSent', this.#res))
+    if (this.#hasSentHeaders())
       throw misconfigured(
         "the session's ID must change, but the response has begun. Await req.logins.start() before it.",
       );
@@ -313,7 +324,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   }
 
   #ttlMs(): number {
-    return Math.max(this.#session().cookie.originalMaxAge || (this.#options.ttl ?? TTL_S) * 1_000, this.#rememberMs, 1);
+    const ttlS = Math.max(this.#options.ttl ?? TTL_S, fixedTtlOf(this.#req.sessionStore) ?? 0);
+    return Math.max(this.#session().cookie.originalMaxAge || ttlS * 1_000, this.#rememberMs, 1);
   }
 
   /** "Remember me" lengthens the session's cookie. */

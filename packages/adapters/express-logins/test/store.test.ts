@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { promisify } from 'node:util';
 import type { RequestHandler } from 'express';
 import session from 'express-session';
@@ -123,6 +124,34 @@ describe("expressLogins and the sessions' store", () => {
       commands.map((words) => words[3]),
       ['KEEPTTL', undefined, undefined],
     );
+  });
+
+  it('keeps a record for as long as a store with disableTouch and a ttl of its own keeps the session', async () => {
+    const weekS = 7 * 86_400;
+    for (const ttl of [weekS, () => weekS]) {
+      const { commands, options } = watchedClient();
+      const store = Object.assign(new session.MemoryStore(), { disableTouch: true, ttl });
+      const browser = (await serve(sessions(store), expressLogins(options)))();
+      for (const route of ['login/ann', 'user']) await browser(route);
+      const isRenewed = !commands.flat().includes('KEEPTTL');
+      assert.ok(ttl === weekS ? Number(commands[0]?.[5]) >= weekS * 1_000 : isRenewed, JSON.stringify(commands));
+    }
+  });
+
+  it('ends a login that logs out during a response that never ends', async () => {
+    const logins = expressLogins(memory);
+    let closing: Promise<unknown> | undefined;
+    const stream: RequestHandler = (req, res, next) => {
+      if (req.path !== '/events') return next();
+      closing = once(res, 'close');
+      res.flushHeaders();
+      req.session.destroy(() => res.destroy());
+    };
+    const browser = (await serve(sessions(), logins, stream))();
+    await browser('login/ann');
+    await assert.rejects(browser('events'));
+    await closing;
+    assert.deepEqual(await logins.devicesOf('ann'), []);
   });
 
   it('keeps the record of a session that its request has replaced by hand', async () => {
