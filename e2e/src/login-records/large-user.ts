@@ -15,6 +15,7 @@ import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts
 import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { builtRelease } from '../built-release.ts';
 import { command, commandIn, NodeProcess } from '../cluster-process.ts';
+import { cpuUsOf } from '../cpu.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { redisOf } from '../redis-node.ts';
 import { assertSpeed } from '../stress-tests/criteria.ts';
@@ -39,6 +40,9 @@ type Send = (...words: (string | number)[]) => Promise<unknown>;
 /** The longest wait of another user's check during a command, on the command's connection and on another. */
 type Waits = readonly [sameMs: number, otherMs: number];
 
+/** A busy host stretches the waits, so the node's CPU time for the command is measured too. */
+type Figures = readonly [...Waits, cpuMs: number];
+
 interface Run {
   readonly redis: Redis;
   readonly other: Redis;
@@ -52,18 +56,21 @@ export async function proveLargeUser(records: number): Promise<void> {
   const [previous, loaded] = [commandIn(await builtRelease()), join(scratch.path, 'loaded')];
   await withNode(loaded, previous, (node) => load(node, records));
   let copies = 0;
-  const measure = async (executable: string, steps: (run: Run) => Promise<void>): Promise<Map<string, Waits>> => {
+  const measure = async (executable: string, steps: (run: Run) => Promise<void>): Promise<Map<string, Figures>> => {
     const directory = join(scratch.path, `copy-${++copies}`);
     await cp(loaded, directory, { recursive: true });
-    const waits = new Map<string, Waits>();
-    await withNode(directory, executable, async (_node, redis, other) => {
+    const figures = new Map<string, Figures>();
+    await withNode(directory, executable, async ({ pid = 0 }, redis, other) => {
+      const cpuMs = (): number => (cpuUsOf([pid]) ?? Number.NaN) / 1_000;
       const step =
         (name: string): Send =>
-        (...words) =>
-          sendBesideChecks([redis, other], words, (both) => waits.set(name, both));
+        (...words) => {
+          const startMs = cpuMs();
+          return sendBesideChecks([redis, other], words, (waits) => figures.set(name, [...waits, cpuMs() - startMs]));
+        };
       await steps({ redis, other, records, step });
     });
-    return waits;
+    return figures;
   };
   const before = await measure(previous, listAndDelete);
   const after = [
@@ -73,8 +80,19 @@ export async function proveLargeUser(records: number): Promise<void> {
     ...(await measure(command, (run) => logInUnderLimit(run, ['PENDING']))),
   ];
   const cell = (ms?: number): string => (ms === undefined ? '' : `${ms.toFixed(0)} ms`);
-  const rows = after.map(([name, waits]) => [name, ...[before.get(name)?.[0], ...waits].map(cell)]);
-  print(markdownTable([['longest wait of a check', '0.10.0', 'this release', 'on another connection'], ...rows], 1));
+  const rows = after.map(([name, [sameMs, otherMs, cpuMs]]) => [
+    name,
+    ...[before.get(name)?.[0], sameMs, otherMs, before.get(name)?.[2], cpuMs].map(cell),
+  ]);
+  const head = [
+    'longest wait of a check',
+    '0.10.0',
+    'this release',
+    'on another connection',
+    'CPU of 0.10.0',
+    'CPU now',
+  ];
+  print(markdownTable([head, ...rows], 1));
   // A command that handles every record is only measured: it takes seconds, and later replies cannot pass its own.
   for (const [name, [waitMs]] of after.filter(([step]) => !step.endsWith('all records')))
     assertSpeed(waitMs < (before.get(name)?.[0] ?? Number.POSITIVE_INFINITY) / 10, `too long a wait: ${name}`);
