@@ -30,6 +30,7 @@ export class SlowClient extends Client {
     if (request.type === 'delete-unchanged')
       return { deleted: request.sessions.filter(({ id }) => this.ids.delete(id)).length, left: 0 };
     if (request.type === 'revoke-sessions') return { deleted: 0, left: 1 };
+    if (request.type === 'watch') return { events: [], next: { revision: 1, order: 0 } };
     if (request.type !== 'list') return undefined;
     await sleep(20);
     const page = Number(request.cursor);
