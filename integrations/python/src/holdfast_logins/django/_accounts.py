@@ -109,13 +109,13 @@ def _end_after_deletion(user: str) -> None:
     spared = own.login if own is not None and own.login and own.login.up_to(user) else None
     get_logins().end_all(user, spared)
 
-    def end_own() -> None:
+    def end_spared() -> None:
         login = own.login if own is not None else None
         if login and login.up_to(user) and (login.user == user or not login.claims[-1].is_new):
             get_logins().drop(login)
 
     if spared:
-        context.at_end(end_own)
+        context.at_end(end_spared)
 
 
 def _on_delete(instance: Any, using: str, **_: object) -> None:
