@@ -69,7 +69,7 @@ def view(request, action=""):
         return HttpResponse()
     name = request.user.username
     if action.startswith("steps:"):
-        earlier = User.objects.get(username=name)
+        earlier = User.objects.get(username=request.GET.get("user", name))
         steps = {"login": lambda: auth.login(request, User.objects.create(username="bob")), "delete": earlier.delete}
         for step in action.split(":")[1:]:
             steps[step]()
@@ -364,6 +364,21 @@ class AccountTest(Case):
     def test_deleting_the_own_account_leaves_no_device(self):
         logged_in(self.ann).get("/steps:delete")
         self.assertEqual(device_count(self.ann), 0)
+
+    def test_deleting_the_own_account_ends_its_transition_record(self):
+        get_logins().create_transition([str(self.ann.pk)], 60)
+        client = logged_in(self.ann)
+        session = db.SessionStore(client.session.session_key)
+        del session["_holdfast_login"]
+        session.save()
+        client.get("/steps:delete")
+        self.assertEqual(get_logins().end_all(self.ann.pk), 0)
+
+    def test_an_earlier_impersonation_ends_although_its_own_request_deletes_the_administrator(self):
+        client = logged_in(self.ann)
+        client.force_login(User.objects.create(username="cy"))
+        client.get("/steps:delete:login?user=ann")
+        self.assertEqual((name_of(client), device_count(self.ann)), ("", 0))
 
     def test_an_outage_fails_no_deletion(self):
         with patch.object(MemoryRecords, "delete_user", side_effect=ServerError), self.assertLogs("django.db"):

@@ -111,7 +111,8 @@ def _end_after_deletion(user: str) -> None:
 
     def end_spared() -> None:
         login = own.login if own is not None else None
-        if login and login.up_to(user) and (login.user == user or not login.claims[-1].is_new):
+        if login and (kept := login.up_to(user)) and (kept == login or not login.claims[len(kept.claims)].is_new):
+            get_logins().end_all(user)
             get_logins().drop(login)
 
     if spared:
