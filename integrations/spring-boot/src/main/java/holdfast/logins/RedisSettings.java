@@ -24,7 +24,7 @@ record RedisSettings(
 
   record Ssl(@Nullable Boolean enabled, @Nullable String bundle, @DefaultValue("true") boolean verifyHostname) {
     boolean isOn() {
-      return enabled == null ? bundle != null : enabled;
+      return enabled == null ? bundle != null && !bundle.isBlank() : enabled;
     }
   }
 

@@ -76,6 +76,7 @@ class StartupTest {
         "", "localhost:6379/0 null:null false []",
         "host=proxy port=1 database=2 password=s3cret ssl.enabled=true", "proxy:1/2 null:s3cret true []",
         "ssl.enabled=true ssl.bundle=", "localhost:6379/0 null:null true []",
+        "ssl.bundle=", "localhost:6379/0 null:null false []",
         "url=rediss://app:s3cret@proxy:1/2", "proxy:1/2 app:s3cret true []",
         "cluster.nodes=proxy:1 password=s3cret", "localhost:6379/0 null:s3cret false [proxy:1]")
         .forEach((settings, expected) -> new ApplicationContextRunner()
