@@ -182,11 +182,15 @@ export class Selection {
   async #deleteEach(filters: readonly ListFilter[], options: StepOptions, deletedBefore = 0): Promise<number> {
     let total = deletedBefore;
     for (const filter of filters) {
-      const onProgress = (deleted: number): void => options.onProgress?.(total + deleted);
+      let soFar = total;
+      const onProgress = (deleted: number): void => {
+        soFar = total + deleted;
+        options.onProgress?.(soFar);
+      };
       total += await this.#client.deleteMatching(filter, { ...options, onProgress }).catch((error: unknown) => {
         if (total === 0 || !isRequestError(error) || mayBeApplied(error.failure)) throw error;
         // This error would say that nothing was written.
-        const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${total}`;
+        const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${soFar}`;
         throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
       });
     }

@@ -40,4 +40,14 @@ describe('a selection of a key prefix in all databases', () => {
   it('does not report that nothing was written once a database is done', async () => {
     await assert.rejects(selection.delete(), { code: 'TIMEOUT', message: /NO_QUORUM.*so far: 3/ });
   });
+
+  it('counts what the failed database had deleted, too', async () => {
+    const deleteMatching = (filter: ListFilter, options?: { onProgress?: ((deleted: number) => void) | undefined }) =>
+      client.deleteMatching(filter).catch((error: unknown) => {
+        options?.onProgress?.(2);
+        throw error;
+      });
+    const failing = new Selection({ ...client, deleteMatching }, { prefix: 's:' }, 'all');
+    await assert.rejects(failing.delete(), { message: /so far: 5/ });
+  });
 });
