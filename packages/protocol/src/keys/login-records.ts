@@ -10,6 +10,10 @@ export const DEVICE_TAG = 'device:';
 /** The user's limit follows, if there is one. */
 export const PENDING_TAG = 'pending:';
 export const MACHINE_TAG = 'machine';
+/** An IP address follows. A record has a tag for each of its last addresses, the newest first. */
+export const ADDRESS_TAG = 'address:';
+/** The log time at which a check last added an address follows, in milliseconds. */
+export const ADDRESS_TIME_TAG = 'address-time:';
 
 const recordKinds = { d: 'device', i: 'impersonation', t: 'transition' } as const;
 const pendingTagPattern = /^pending:([1-9]\d{0,3})?$/;
@@ -40,6 +44,11 @@ export function loginKeyOf(id: string): LoginKey | undefined {
 /** The label of a session's device. */
 export function deviceIn(tags: readonly string[]): string | undefined {
   return tags.find((tag) => tag.startsWith(DEVICE_TAG))?.slice(DEVICE_TAG.length);
+}
+
+/** The addresses from which a login was last used, the newest first. */
+export function addressesIn(tags: readonly string[]): string[] {
+  return tags.flatMap((tag) => (tag.startsWith(ADDRESS_TAG) ? tag.slice(ADDRESS_TAG.length) : []));
 }
 
 /** Undefined for a device, and for any other key, whose tags are its application's own. */
