@@ -29,6 +29,7 @@ export interface Device {
   readonly label: string | null;
   readonly agent: string;
   readonly address: string;
+  readonly addresses: readonly string[];
   readonly createdMs: number;
   readonly lastUsedMs: number;
   readonly isCurrent: boolean;

@@ -44,6 +44,9 @@ export type CaseName =
   | 'page'
   | 'page-details'
   | 'list-of-user'
+  | 'reasons'
+  | 'addresses'
+  | 'addresses-off'
   | 'machine'
   | 'script'
   | 'previous-release'
@@ -61,6 +64,9 @@ export type CaseName =
 
 /** The rules that the packages for PHP, Ruby and Java do not follow yet. */
 export const casesOfLaterRules: readonly CaseName[] = ['rule-12', 'rule-14', 'rule-15', 'rule-16', 'rule-17'];
+
+/** The cases of reasons and addresses, for the `notYet` of a package that sends neither. */
+export const casesOfSupport: readonly CaseName[] = ['reasons', 'addresses', 'addresses-off'];
 
 /** Where the application gets the package: from a folder, from a file built from that folder, or from a git URL. */
 export type Origin = 'path' | 'file' | 'git';
@@ -81,7 +87,7 @@ export interface Workspace {
 /** The variables of the README. */
 export type Settings = Readonly<
   Record<'PORT' | 'SHARED' | 'SESSIONS_URL' | 'LOGINS_URL' | 'PREFIX' | 'LIMIT' | 'MAX_AGE_S' | 'PRODUCTION', string> &
-    Partial<Record<'TENANT' | 'PREVIOUS', string>>
+    Partial<Record<'TENANT' | 'PREVIOUS' | 'ADDRESSES', string>>
 >;
 
 export interface Instance {

@@ -229,6 +229,7 @@ describe('roles', function () {
       ...onKeys,
       'session.create',
       'session.check',
+      'session.end',
       'session.rename',
       'session.setuser',
       'watch',

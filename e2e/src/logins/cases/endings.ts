@@ -18,7 +18,8 @@ export async function logout(site: Site): Promise<void> {
   const keys = await site.keys(ann);
   assert.equal(keys.length, 1, 'a logout left its record');
   if (!site.framework.isCluster) {
-    using _ = site.servers.tap.watch(([name, ...words]) => name === 'DEL' && words.includes(keys[0] ?? ''), true);
+    const isEnding = ([name = '', key]: readonly string[]) => /^(DEL|SESSION\.END)$/.test(name) && key === keys[0];
+    using _ = site.servers.tap.watch(isEnding, true);
     assertError(await second.send(laptop, 'logout'), 'a logout that could not delete its record');
   }
   await second.logIn(ann, remembered, phone);

@@ -10,6 +10,7 @@ import * as pending from './pending.ts';
 import { previousRelease } from './previous-release.ts';
 import * as rules from './rules.ts';
 import * as settings from './settings.ts';
+import * as support from './support.ts';
 import { control, thief } from './thief.ts';
 
 export interface Case {
@@ -44,6 +45,9 @@ const cases: Readonly<Record<CaseName, Case>> = {
   'rule-17': { run: rules.responsesWait },
   machine: { run: pending.machines },
   'list-of-user': { run: accounts.anotherUsersDevices },
+  reasons: { run: support.reasons, needs: 'tap' },
+  addresses: { run: support.addresses },
+  'addresses-off': { run: support.withoutAddresses, isSlow: true, needs: 'tap' },
   'page-details': { run: detailsOfPage, isSlow: true, needs: 'chromium' },
   script: { run: pending.busyScript, isSlow: true, needs: 'chromium' },
   'previous-release': { run: previousRelease, isSlow: true, needs: 'tap' },

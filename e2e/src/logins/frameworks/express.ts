@@ -1,7 +1,7 @@
 import { mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Variant } from '../cases/index.ts';
-import type { Framework, Settings, Workspace } from '../framework.ts';
+import { casesOfSupport, type Framework, type Settings, type Workspace } from '../framework.ts';
 import { inClone } from '../workspace.ts';
 import { expressCases, openWebSocket } from './express-cases.ts';
 import { removals } from './express-removals.ts';
@@ -58,6 +58,7 @@ function variant(express: string, format: 'esm' | 'cjs', client?: (url: URL) => 
   };
   return {
     source: 'packages/adapters/express-logins',
+    notYet: casesOfSupport,
     prepare: (workspace) =>
       workspace.origin === 'path' ? linkPackage(workspace, express, format) : installPackage(workspace),
     files: {

@@ -1,7 +1,7 @@
 import { symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newestPhp, type PhpSuite, stablePhp } from '../../applications/php-suites.ts';
-import { casesOfLaterRules, type Framework, type Removal, type Settings } from '../framework.ts';
+import { casesOfLaterRules, casesOfSupport, type Framework, type Removal, type Settings } from '../framework.ts';
 import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage, sharedRemovals } from './php.ts';
 
 /** @param isCluster the package then has no URL, and shares the connection of the sessions, as in the manual */
@@ -15,7 +15,7 @@ function variant(suite: PhpSuite, isCluster = false): Framework {
   const OWN_CLIENT = "the application's own connection fails, and reports why";
   return {
     source: PHP_SOURCE,
-    notYet: casesOfLaterRules,
+    notYet: [...casesOfLaterRules, ...casesOfSupport],
     install: suite.install,
     lint: lintPhp,
     async prepare({ shared, source, origin }) {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cache, install, PATH } from '../../applications/install.ts';
 import { Program } from '../../program.ts';
-import type { Framework, Removal, Workspace } from '../framework.ts';
+import { casesOfSupport, type Framework, type Removal, type Workspace } from '../framework.ts';
 
 const SOURCE = 'integrations/python';
 const folder = fileURLToPath(new URL(`../../../../${SOURCE}`, import.meta.url));
@@ -34,6 +34,7 @@ export async function installPackage(workspace: Workspace): Promise<void> {
 
 export const python = {
   source: SOURCE,
+  notYet: casesOfSupport,
   async install() {
     if (spawnSync('micromamba', ['--version']).status !== 0) return 'there is no micromamba on this machine';
     await install(['python', 'python-logins']);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { recipe, replaced } from '../../applications/recipes.ts';
 import { newestRuby, oldestRuby, type RubySuite, stableRuby } from '../../applications/ruby-suites.ts';
 import { Program } from '../../program.ts';
-import { casesOfLaterRules, type Framework, type Removal, type Workspace } from '../framework.ts';
+import { casesOfLaterRules, casesOfSupport, type Framework, type Removal, type Workspace } from '../framework.ts';
 import { inClone } from '../workspace.ts';
 
 const SOURCE = 'integrations/rails';
@@ -51,7 +51,7 @@ function rails(suite: RubySuite, logins: 'Devise' | 'hand-made', store?: string)
   const isDevise = logins === 'Devise';
   return {
     source: SOURCE,
-    notYet: casesOfLaterRules,
+    notYet: [...casesOfLaterRules, ...casesOfSupport],
     install: suite.install,
     prepare: (workspace) => installGem(suite, workspace),
     files: {

@@ -9,7 +9,14 @@ import { cache, java } from '../../applications/install.ts';
 import { recipe } from '../../applications/recipes.ts';
 import { parsePolicy } from '../../logouts/stores.ts';
 import { Program } from '../../program.ts';
-import { casesOfLaterRules, type Framework, type Instance, type Settings, type Workspace } from '../framework.ts';
+import {
+  casesOfLaterRules,
+  casesOfSupport,
+  type Framework,
+  type Instance,
+  type Settings,
+  type Workspace,
+} from '../framework.ts';
 import { inClone } from '../workspace.ts';
 import { springRemovals } from './spring-removals.ts';
 
@@ -163,7 +170,7 @@ const { pattern } = parsePolicy(recipe(['spring-policy'], 'proxy'));
 function frameworkOf(variant: Variant): Framework {
   return {
     source: SOURCE,
-    notYet: casesOfLaterRules,
+    notYet: [...casesOfLaterRules, ...casesOfSupport],
     install: installSpring,
     lint,
     prepare,

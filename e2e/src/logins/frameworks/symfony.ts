@@ -1,7 +1,7 @@
 import { rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newestPhp, type PhpSuite, stablePhp } from '../../applications/php-suites.ts';
-import { casesOfLaterRules, type Framework, type Removal } from '../framework.ts';
+import { casesOfLaterRules, casesOfSupport, type Framework, type Removal } from '../framework.ts';
 import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage, sharedRemovals } from './php.ts';
 
 /** @param query selects the client. The manual's block for cluster mode has it already. */
@@ -9,7 +9,7 @@ function variant(suite: PhpSuite, query = ''): Framework {
   const isCluster = query.includes('cluster');
   return {
     source: PHP_SOURCE,
-    notYet: casesOfLaterRules,
+    notYet: [...casesOfLaterRules, ...casesOfSupport],
     install: suite.install,
     lint: lintPhp,
     prepare: ({ shared, source, origin }) => requirePackage('symfony', shared, { suite, source, origin }),

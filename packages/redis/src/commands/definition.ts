@@ -57,7 +57,7 @@ export interface DatabaseCommand extends Named {
    */
   readonly access: 'read' | 'write';
   readonly run: (database: Database, args: readonly Buffer[]) => Promise<Reply>;
-  /** Its first two arguments are a key and a user, and it overlaps with other commands: see `session-queue.ts`. */
+  /** Its first argument is a key, and it overlaps with other commands: see `session-queue.ts`. */
   readonly isShared?: boolean;
   /**
    * Lets a shared command reply before earlier commands on other keys have ended. It must write nothing that would do harm

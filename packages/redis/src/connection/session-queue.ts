@@ -3,8 +3,8 @@
  * join a batch of the pipeline. If each ran alone, a process with one connection would serve one request at a time.
  *
  * So a command first does what it can early, usually a read, once the earlier commands on its key or its user have ended.
- * If that does not settle it, it waits for all earlier commands, except that creations overlap. Later commands of the
- * pipeline wait for it in either case.
+ * If that does not settle it, it waits for all earlier commands, except that creations overlap, and so do endings.
+ * Later commands of the pipeline wait for it in either case.
  */
 import { Threshold } from '@holdfast/base';
 import { Requester } from '@holdfast/frontend';
@@ -19,7 +19,7 @@ import type { Settle } from './responder.ts';
 /** Commands that can reach keys which they do not declare, or which are in another database. */
 const reachesOtherKeys = /^(eval|sort|copy$|move$)/;
 
-/** Each creation is a request with its own timeout, so a long pipeline would time out if it started them all at once. */
+/** Each creation or ending is a request with its own timeout, so a long pipeline would time out if it started them all at once. */
 const overlappingCreations = new Threshold('redis.overlappingCreations', 32, [1, 1]);
 
 export interface SessionCall {
@@ -38,11 +38,13 @@ export class SessionQueue {
   readonly #wake: () => void;
   /** The last unfinished command on each key, and for each user. */
   readonly #lastOnKey = new Map<string, Done>();
-  readonly #lastOfUser = new Map<string, Done>();
-  /** The latest creations, oldest first. */
-  readonly #creations: Done[] = [];
+  readonly #lastOfUser = new Map<string | undefined, Done>();
+  /** The latest creations and endings, oldest first. */
+  readonly #overlapping: Done[] = [];
   #all: Done;
-  #allButCreations: Done;
+  /** The name of the last command, and the commands before the unbroken series of those with this name. */
+  #seriesName = '';
+  #beforeSeries: Done;
   #earlyRequester: Requester | undefined;
   #isDiscarded = false;
 
@@ -53,12 +55,13 @@ export class SessionQueue {
 
   add(call: SessionCall): void {
     const { id, args, command } = call;
-    const user = args[2]?.toString('latin1', 0, 64) ?? '';
-    const isCreation = command.name === 'session.create';
+    const user = command.name === 'session.end' ? undefined : args[2]?.toString('latin1', 0, 64);
+    const overlaps = command.name === 'session.create' || command.name === 'session.end';
+    if (command.name !== this.#seriesName) [this.#seriesName, this.#beforeSeries] = [command.name, this.#all];
     const hold = this.#pipeline.hold();
     const related = [this.#lastOnKey.get(id), this.#lastOfUser.get(user)];
-    if (isCreation && overlappingCreations.isReachedBy(this.#creations.length)) related.push(this.#creations.shift());
-    const done: Done = this.#run(call, hold, related, isCreation ? this.#allButCreations : this.#all)
+    if (overlaps && overlappingCreations.isReachedBy(this.#overlapping.length)) related.push(this.#overlapping.shift());
+    const done: Done = this.#run(call, hold, related, overlaps ? this.#beforeSeries : this.#all)
       .catch((error) => replyErrorOf(error, false))
       .then((reply) => {
         if (this.#lastOnKey.get(id) === done) this.#lastOnKey.delete(id);
@@ -66,15 +69,14 @@ export class SessionQueue {
         call.settle(reply);
       });
     this.#lastOnKey.set(id, done);
-    this.#lastOfUser.set(user, done);
+    if (user !== undefined) this.#lastOfUser.set(user, done);
     this.#all = Promise.resolve(this.#all)
       .then(() => done)
       .then(() => {
         this.#pipeline.release(hold);
         this.#wake();
       });
-    if (isCreation) this.#creations.push(done);
-    else this.#allButCreations = this.#all;
+    if (overlaps) this.#overlapping.push(done);
   }
 
   /** Fails the commands that have not started. */

@@ -113,12 +113,13 @@ const syntax: Readonly<Record<string, string>> = {
   pexpireat: 'k atms [NX|XX|GT|LT]',
   // These run only outside transactions and scripts.
   // PENDING and MACHINE need the key of a login record: see `racing-logins.ts`.
-  'session.create': 'k user v PX ms [LIFETIME ms] [LIMIT n PREFIX prefix] [DEVICE m|AGENT m]',
-  'session.check': 'k user [PX ms|KEEPTTL]',
+  'session.create': 'k user v PX ms [LIFETIME ms] [LIMIT n PREFIX prefix] [DEVICE m|AGENT m] [ADDRESS ip]',
+  'session.check': 'k user [PX ms|KEEPTTL] [ADDRESS ip]',
+  'session.end': 'k [REASON m]',
   'session.rename': 'k any user',
   'session.setuser': 'k (user|user|user|nobody) [LIMIT n|LIMIT n REJECT|LIMIT n PREFIX prefix]',
-  'session.list': 'user [PREFIX prefix] [WITHVALUES] [WITHSTATE]',
-  'session.deluser': 'user [PREFIX prefix] [EXCEPT k]',
+  'session.list': 'user [PREFIX prefix] [WITHVALUES] [WITHSTATE] [WITHADDRESSES]',
+  'session.deluser': 'user [PREFIX prefix] [EXCEPT k] [REASON m]',
   // These are atomic only in a transaction or script.
   keys: 'pattern',
   scan: '0 [MATCH pattern] COUNT 1000 [TYPE HASH]',
@@ -184,6 +185,7 @@ const draws: Readonly<Record<string, (inputs: Inputs) => string | number | Words
   wait: ({ random }) => random.pick([0.005, 0.03, 0.2]),
   db: ({ random }) => random.below(2),
   user: (inputs) => inputs.user(),
+  ip: ({ random }) => random.pick(['192.0.2.1', '192.0.2.2', '::ffff:192.0.2.3', '2001:db8::4', 'unknown']),
   nobody: () => '',
   prefix: ({ random }) => random.pick(['a', 'a/', 'a/1', 'b/']),
   pattern: ({ random }) => random.pick(['*', 'a/*', '*1']),

@@ -5,6 +5,8 @@ import type { Resp } from '../redis/resp-client.ts';
 import type { Unit, Words } from './redis-units.ts';
 import type { Expected } from './session-writes.ts';
 
+type UserWrite = RequestOf<'set-user' | 'revoke-keys' | 'delete'>;
+
 /** The writes of the commands on login records. */
 export type LoginWrite = RequestOf<'txn' | 'touch' | 'regenerate'>;
 
@@ -13,7 +15,7 @@ export function isUserCommand({ commands, isTransaction }: Unit): boolean {
 }
 
 /** The write that a command sends, if any. */
-export function userWriteOf(unit: Unit): RequestOf<'set-user' | 'revoke-keys'> | LoginWrite | undefined {
+export function userWriteOf(unit: Unit): UserWrite | LoginWrite | undefined {
   if (!isUserCommand(unit)) return undefined;
   const { database, commands } = unit;
   const [name, first = '', second = '', ...options] = commands[0] ?? [];
@@ -23,6 +25,7 @@ export function userWriteOf(unit: Unit): RequestOf<'set-user' | 'revoke-keys'> |
     return { type: 'set-user', id: idOfKey(first), user: second || null, userLimit };
   }
   if (name === 'session.check') return { type: 'touch', id: idOfKey(first), ttlMs: durationOf(options, 'PX') ?? null };
+  if (name === 'session.end') return { type: 'delete', ids: [idOfKey(first)] };
   if (name === 'session.rename') return { type: 'regenerate', id: idOfKey(first), newId: idOfKey(second) };
   if (name === 'session.create') {
     const [value = '', ...rest] = options;
@@ -54,8 +57,8 @@ export function keysOf({ principal, database, commands }: Unit): Scope {
   return { db: database, prefix: allowed.startsWith(given) ? allowed : given };
 }
 
-/** The native result that a reply to SESSION.SETUSER or SESSION.DELUSER stands for. */
-export function resultOf({ type }: RequestOf<'set-user' | 'revoke-keys'>, reply: Resp): Expected {
+/** The native result that a reply to SESSION.SETUSER, SESSION.END or SESSION.DELUSER stands for. */
+export function resultOf({ type }: UserWrite, reply: Resp): Expected {
   if (typeof reply === 'number')
     return {
       ok: true,

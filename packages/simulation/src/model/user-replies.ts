@@ -1,5 +1,5 @@
 /** Checks the replies to the commands that begin with SESSION. */
-import { loginStateOf } from '@holdfast/protocol';
+import { addressesIn, idsOf, loginStateOf } from '@holdfast/protocol';
 import { idOf } from '@holdfast/redis/values';
 import { Violation } from '../invariants/violation.ts';
 import type { Resp } from '../redis/resp-client.ts';
@@ -32,11 +32,11 @@ export function checkUserReply(
     account.end(false, () => show(reply));
     return window.from;
   }
-  if (write.type !== 'set-user' && write.type !== 'revoke-keys')
+  if (write.type !== 'set-user' && write.type !== 'revoke-keys' && write.type !== 'delete')
     return checkLoginReply(model, unit, write, reply, window, account);
   // Such a proxy lets a reader's SESSION.SETUSER through, as long as it only reads.
   const isRead = write.type === 'set-user' && account.applications.length === 0;
-  if ((role === 'read' && !(isRead && isUnchecked)) || (write.type === 'set-user' && !isWithin(scope, write.id)))
+  if ((role === 'read' && !(isRead && isUnchecked)) || !idsOf(write).every((id) => isWithin(scope, id)))
     throw new Violation('scopes hold', `${name} gets ${show(reply)} for ${show(unit.commands)}`);
   if (isRead) {
     // If the key is missing or has the user already, SESSION.SETUSER only reads, and needs no policy.
@@ -54,10 +54,14 @@ export function checkUserReply(
 /** Like any listing, SESSION.LIST may see each session at a different moment. */
 function checkList(model: Model, unit: Unit, reply: Resp, window: Window): void {
   const rows = (Array.isArray(reply) ? reply : []) as readonly (readonly [key: string, createdAt: number])[];
-  const hasState = unit.commands[0]?.at(-1) === 'WITHSTATE';
-  const describe = (createdAt: number, state: unknown): string => `${createdAt} ${(hasState && state) || ''}`;
+  const [hasState, hasAddresses] = ['WITHSTATE', 'WITHADDRESSES'].map((word) => unit.commands[0]?.includes(word, 2));
+  const describe = (createdAt: number, state: unknown, addresses: unknown): string =>
+    `${createdAt} ${(hasState && state) || ''} ${hasAddresses ? addresses : ''}`;
   const listed = new Map(
-    rows.map((row) => [idOf(unit.database, Buffer.from(row[0], 'latin1')), describe(row[1], row.at(-1))]),
+    rows.map((row) => [
+      idOf(unit.database, Buffer.from(row[0], 'latin1')),
+      describe(row[1], row.at(hasAddresses ? -2 : -1), row.at(-1)),
+    ]),
   );
   const isSorted = rows.every(([, createdAt], at) => createdAt >= (rows[at - 1]?.[1] ?? 0));
   if (!Array.isArray(reply) || listed.size < rows.length || !isSorted)
@@ -67,7 +71,8 @@ function checkList(model: Model, unit: Unit, reply: Resp, window: Window): void 
     const isCovered = isWithin(keys, id) && isWithin(unit.principal.scope, id);
     const rowIn = (state: State): string | undefined => {
       const session = isCovered ? state.get(id) : undefined;
-      return session?.user === (user ?? '') ? describe(session.createdAt, loginStateOf(id, session.tags)) : undefined;
+      if (session?.user !== (user ?? '')) return undefined;
+      return describe(session.createdAt, loginStateOf(id, session.tags), addressesIn(session.tags));
     };
     if (firstFit(model, window, (state) => rowIn(state) === listed.get(id)) === undefined)
       throw unexplained(unit.commands, reply, { id, row: rowIn(model.history.at()) }, window);

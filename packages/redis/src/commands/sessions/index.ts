@@ -2,7 +2,7 @@
 import { Refusal } from '../../execution/interruptions.ts';
 import { type KeyCommand, readsKey } from '../call.ts';
 import type { DatabaseCommand } from '../definition.ts';
-import { check, create, rename } from './login-records.ts';
+import { check, create, end, rename } from './login-records.ts';
 import { deleteUser, list, replyIfUnchanged, setUser } from './users.ts';
 
 const shared = { kind: 'database', access: 'write', isShared: true } as const;
@@ -10,6 +10,7 @@ const shared = { kind: 'database', access: 'write', isShared: true } as const;
 export const sessionCommands: readonly DatabaseCommand[] = [
   { ...shared, name: 'session.create', arity: -4, run: create },
   { ...shared, name: 'session.check', arity: -3, runEarly: check, run: check },
+  { ...shared, name: 'session.end', arity: -2, run: end },
   { kind: 'database', name: 'session.rename', access: 'write', arity: 4, run: rename },
   { ...shared, name: 'session.setuser', arity: -3, runEarly: replyIfUnchanged, run: setUser },
   { kind: 'database', name: 'session.list', access: 'read', arity: -2, run: list },

@@ -5,6 +5,7 @@
 import { Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import {
+  ADDRESS_TAG,
   checkCommand,
   isRequestError,
   limits,
@@ -24,6 +25,7 @@ import { encodeText } from '../../values/text-value.ts';
 import type { Database } from '../definition.ts';
 import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { integerIn } from '../numbers-in-text.ts';
+import { addressIn } from './address-tags.ts';
 import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from './arguments.ts';
 import { deviceTags, labelOfAgent } from './device-tags.ts';
 import {
@@ -46,7 +48,17 @@ const evictionAttempts = new Threshold('redis.loginEvictionAttempts', 4, [1, 2])
 type Options = ReadonlyMap<string, Buffer>;
 type Store = RequestOf<'store'> & { readonly user: string };
 
-const createOptions = { PX: 1, LIFETIME: 1, LIMIT: 1, PREFIX: 1, DEVICE: 1, AGENT: 1, PENDING: 0, MACHINE: 0 };
+const createOptions = {
+  PX: 1,
+  LIFETIME: 1,
+  LIMIT: 1,
+  PREFIX: 1,
+  DEVICE: 1,
+  AGENT: 1,
+  ADDRESS: 1,
+  PENDING: 0,
+  MACHINE: 0,
+};
 const noOptions: Options = new Map();
 
 export async function create(database: Database, args: readonly Buffer[]): Promise<Reply> {
@@ -81,12 +93,13 @@ function storeIn(database: Database, args: readonly Buffer[]): Store {
   const label = agent ? labelOfAgent(agent) : device;
   const limit = limitIn(options, id, database.number);
   const stateTags = stateTagsIn(options, id, limit);
+  const address = addressIn(options.get('ADDRESS'), id);
   const store = storeCommand(id, encodeText(args[3] as Buffer), {
     user,
     ttlMs: durationIn(options, 'PX'),
     lifetimeMs: durationIn(options, 'LIFETIME'),
     userLimit: stateTags.length === 0 ? limit : undefined,
-    tags: [...(label ? deviceTags(label) : []), ...stateTags],
+    tags: [...(label ? deviceTags(label) : []), ...stateTags, ...(address ? [ADDRESS_TAG + address] : [])],
     ifAbsent: true,
   });
   try {
@@ -160,8 +173,8 @@ export async function check(database: Database, args: readonly Buffer[]): Promis
   const { requester } = database;
   const id = idIn(args[1], database, 'session.check');
   const user = userIn(args[2]);
-  const options = args.length === 3 ? noOptions : optionsIn(args, 3, { PX: 1, KEEPTTL: 0 });
-  if (options.size > 1) throw new ReplyError('ERR give either PX or KEEPTTL');
+  const options = args.length === 3 ? noOptions : optionsIn(args, 3, { PX: 1, KEEPTTL: 0, ADDRESS: 1 });
+  if (options.has('PX') && options.has('KEEPTTL')) throw new ReplyError('ERR give either PX or KEEPTTL');
   const [ttlMs, keepsTtl] = [durationIn(options, 'PX') ?? null, options.has('KEEPTTL')];
   // The query counts the access only if no touch is due, and a live record's expiry never moves by its whole TTL.
   const skipBelow = keepsTtl ? 1 : SLIDE_SHARE;
@@ -184,6 +197,14 @@ export async function check(database: Database, args: readonly Buffer[]): Promis
 function slideOf({ createdAt, lastAccessedAt, expiresAt, ttlMs, lifetimeMs }: SessionMetadata): number {
   if (ttlMs === null || expiresAt === null) return 0;
   return Math.min(lastAccessedAt + ttlMs, createdAt + (lifetimeMs ?? Number.POSITIVE_INFINITY)) - expiresAt;
+}
+
+export async function end(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const id = idIn(args[1], database, 'session.end');
+  optionsIn(args, 2, { REASON: 1 });
+  database.noteWrite();
+  const { deleted } = await database.requester.execute<'delete'>({ type: 'delete', ids: [id] });
+  return deleted;
 }
 
 export async function rename(database: Database, args: readonly Buffer[]): Promise<Reply> {

@@ -2,6 +2,7 @@
 import type { Requester } from '@holdfast/frontend';
 import {
   type Answers,
+  addressesIn,
   deviceIn,
   filtersOfScope,
   isInScope,
@@ -25,7 +26,7 @@ import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from '.
 const LISTED_MAX = 100_000;
 const LISTED_VALUE_BYTES_MAX = 16 * 1_048_576;
 
-type Row = [key: Buffer, createdAt: number, lastAccessedAt: number, ...details: (Buffer | null)[]];
+type Row = [key: Buffer, createdAt: number, lastAccessedAt: number, ...details: (Buffer | Buffer[] | null)[]];
 
 function limitIn(options: ReadonlyMap<string, Buffer>, database: number): UserLimit | null {
   const given = options.get('LIMIT');
@@ -82,7 +83,7 @@ function filtersOf(user: string, scope: Scope): ListFilter[] {
 
 export async function list(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const user = textIn(args[1], 'user');
-  const options = optionsIn(args, 2, { PREFIX: 1, WITHVALUES: 0, WITHSTATE: 0 });
+  const options = optionsIn(args, 2, { PREFIX: 1, WITHVALUES: 0, WITHSTATE: 0, WITHADDRESSES: 0 });
   const scope = scopeIn(options, database, 'session.list');
   const withData = options.has('WITHVALUES');
   const rows: Row[] = [];
@@ -98,7 +99,9 @@ export async function list(database: Database, args: readonly Buffer[]): Promise
         if (key === undefined) continue;
         const details = withData ? [data && bytesIn(data), deviceIn(metadata.tags)] : [];
         if (options.has('WITHSTATE')) details.push(loginStateOf(id, metadata.tags));
-        rows.push([key, metadata.createdAt, metadata.lastAccessedAt, ...details.map(bulkOf)]);
+        const row: Row = [key, metadata.createdAt, metadata.lastAccessedAt, ...details.map(bulkOf)];
+        if (options.has('WITHADDRESSES')) row.push(addressesIn(metadata.tags).map((address) => Buffer.from(address)));
+        rows.push(row);
         valueBytes += data?.length ?? 0;
       }
       if (rows.length > LISTED_MAX) throw tooMany(`over ${LISTED_MAX} sessions`);
@@ -121,7 +124,7 @@ function tooMany(what: string): ReplyError {
 export async function deleteUser(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const { requester, number } = database;
   const user = textIn(args[1], 'user');
-  const options = optionsIn(args, 2, { PREFIX: 1, EXCEPT: 1 });
+  const options = optionsIn(args, 2, { PREFIX: 1, EXCEPT: 1, REASON: 1 });
   const scope = scopeIn(options, database, 'session.deluser');
   const kept = options.get('EXCEPT');
   const exceptId = kept === undefined ? null : idOf(number, kept);
