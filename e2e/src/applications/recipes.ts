@@ -1,6 +1,6 @@
 /** The settings that users are given. The runner changes only their addresses and tokens. */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 /** For each route, what listens on 127.0.0.1:6379, and the label of the workarounds that the application uses. */
 export const routes = {
@@ -56,7 +56,10 @@ const frameworks = 'docs/using/frameworks';
 export const frameworkPages = readdirSync(new URL(`../../../${frameworks}`, import.meta.url)).map(
   (file) => `${frameworks}/${file}`,
 );
-const plain = frameworkPages.flatMap(blocksOf);
+const packagePages = frameworkPages
+  .map((page) => page.replace(frameworks, 'docs/reference/packages'))
+  .filter((page) => existsSync(new URL(`../../../${page}`, import.meta.url)));
+const plain = [...frameworkPages, ...packagePages].flatMap(blocksOf);
 const workarounds = blocksOf('docs/using/redis-other-routes.md');
 const clusterMode = blocksOf('docs/using/redis-cluster-mode.md');
 

@@ -102,9 +102,13 @@ const records = 'logins/src/Records.php';
 
 /** Both packages have these rules from `holdfast/logins`. */
 export const sharedRemovals: readonly Removal[] = [
-  removal('rule-1', 'keeping the record of a repeated login', [logins, '$chain = $this->chain ?:', '$chain =']),
+  removal('rule-1', 'keeping the record of a repeated login', [
+    logins,
+    '$this->suspended) : $this->held()',
+    '$this->suspended) : []',
+  ]),
   removal('relogin', 'noticing an ended login at a logout', [logins, 'in_array(false, $existed, true)', 'false']),
-  removal('ended-request', 'a second check', [logins, '($logins as $login)', '([] as $login)']),
+  removal('ended-request', 'a second check', [logins, '$this->withRequired($logins)', '[]']),
   removal('rule-3', 'failing on an error', [logins, 'throw $error;', 'return false;']),
   removal('rule-4', 'continuing a refused request', [
     logins,
@@ -115,13 +119,17 @@ export const sharedRemovals: readonly Removal[] = [
   removal('rule-6', 'a new secret', [logins, '$this->records->renew($login)', '$login']),
   removal('rule-6', 'stopping if the record is gone', [records, '$reply === 0 ? null : $renewed', '$renewed']),
   removal('rule-6', 'recent authentication', [logins, '$this->isConfirmed() ? $login', 'true ? $login']),
-  removal('rule-7', "the administrator's record", [logins, '($chain as $login)', '([end($chain)] as $login)']),
-  removal('rule-7', 'a record outside the limit', [logins, 'isImpersonation: $kept !== []', 'isImpersonation: false']),
+  removal('rule-7', "the administrator's record", [logins, 'withRequired($chain)', 'withRequired([end($chain)])']),
+  removal('rule-7', 'a record outside the limit', [
+    logins,
+    'isImpersonation: $isImpersonation',
+    'isImpersonation: false',
+  ]),
   removal('rule-10', 'cleaning headers', [records, 'self::cleaned($agent)', '(string) $agent']),
-  removal('rule-13', 'pending records', [records, "'MACHINE' : 'PENDING'", "'MACHINE' : null"]),
+  removal('rule-13', 'pending records', [records, "[$isMachine ? 'MACHINE' : 'PENDING']", '[]']),
   removal('rule-11', 'refusing old logins', [
     logins,
-    'fn () => $this->exists($login)',
-    'fn () => $login->secret === null || $this->exists($login)',
+    'fn () => $guard->exists($login)',
+    'fn () => $login->secret === null || $guard->exists($login)',
   ]),
 ];

@@ -35,9 +35,9 @@ final class GuardLogins extends SessionLogins
     private ?array $password = null;
 
     /** @param list<string> $guards all protected guards */
-    public function __construct(Records $records, private readonly string $name, private readonly array $guards)
+    public function __construct(Records $records, string $name, private readonly array $guards)
     {
-        parent::__construct($records, app('log'));
+        parent::__construct($records, app('log'), $name);
         $this->guard = auth($name);
         $this->field = "holdfast_$name";
         $this->cookie = "holdfast_login_$name";
@@ -60,7 +60,8 @@ final class GuardLogins extends SessionLogins
     public function isConfirmed(): bool
     {
         $this->start();
-        $isOnlyLogin = session()->only(array_map(fn (string $name) => auth($name)->getName(), $this->others())) === [];
+        $fields = array_map(fn (string $name) => auth($name)->getName(), $this->otherNames());
+        $isOnlyLogin = session()->only($fields) === [];
 
         return parent::isConfirmed()
             || ($isOnlyLogin && time() - session(self::PASSWORD_CONFIRMED, 0) < self::CONFIRMATION_SECONDS);
@@ -79,7 +80,7 @@ final class GuardLogins extends SessionLogins
             $this->chain = [];
             $this->guard->user();
         }
-        $this->save();
+        $this->remember();
     }
 
     /** @internal Makes the records match the session, at the end of the request. */
@@ -135,7 +136,7 @@ final class GuardLogins extends SessionLogins
             session()->migrate(true);
         }
         session()->put($this->field, $this->state());
-        $this->save();
+        $this->remember();
         $secret = $this->chain[0]->secret;
         $isNewlyRemembered = Cookie::queued($this->guard->getRecallerName())?->getValue();
         if ($secret !== null && ($isNewlyRemembered || ($hasNewSecret && $this->recaller() !== null))) {
@@ -146,7 +147,7 @@ final class GuardLogins extends SessionLogins
     protected function clear(): void
     {
         $fieldsOf = fn (string $name) => [auth($name)->getName(), "holdfast_$name", "password_hash_$name"];
-        $fields = array_merge(...array_map($fieldsOf, $this->others()));
+        $fields = array_merge(...array_map($fieldsOf, $this->otherNames()));
         // A login form that is being sent must still pass its CSRF check.
         $kept = session()->only($this->request()->isMethodSafe() ? $fields : [...$fields, '_token']);
         $this->dropUser();
@@ -229,7 +230,7 @@ final class GuardLogins extends SessionLogins
         return hash_hmac('sha256', (string) $this->request()->getUserInfo(), (string) config('app.key'));
     }
 
-    private function save(): void
+    private function remember(): void
     {
         $this->saved = session()->only([$this->guard->getName(), $this->field]);
     }
@@ -265,7 +266,7 @@ final class GuardLogins extends SessionLogins
     }
 
     /** @return list<string> */
-    private function others(): array
+    private function otherNames(): array
     {
         return array_values(array_diff($this->guards, [$this->name]));
     }

@@ -17,6 +17,7 @@ final class Device
      * @param bool $isPending the client has made no request since its login, as is usual for a script
      * @param bool $isMachine the application has marked the login as a machine's, so the limit does not count it
      * @param int $count the number of pending logins, or of machines, with this agent and address
+     * @param list<string> $addresses the last addresses that it was used from, the newest first
      */
     public function __construct(
         public readonly string $id,
@@ -30,6 +31,7 @@ final class Device
         public readonly bool $isPending = false,
         public readonly bool $isMachine = false,
         public readonly int $count = 1,
+        public readonly array $addresses = [],
     ) {
     }
 }

@@ -20,8 +20,8 @@ final class DeviceList
     public function __construct(array $rows, string $prefix, private readonly ?string $currentId)
     {
         foreach ($rows as $row) {
-            // An older proxy reports no state.
-            [$key, $created, $used, $value, $label, $state] = [...$row, null];
+            // An older proxy reports neither a state nor addresses.
+            [$key, $created, $used, $value, $label, $state, $addresses] = [...$row, null, null];
             $id = substr($key, strlen($prefix));
             $details = json_decode((string) $value, true);
             $text = fn (string $name) => is_string($details[$name] ?? null) ? $details[$name] : '';
@@ -29,7 +29,8 @@ final class DeviceList
             $name = $state && $id !== $currentId ? json_encode([$state, $agent, $address]) : $key;
             $older = $this->groups[$name] ?? [];
             unset($this->groups[$name]);
-            $this->groups[$name] = [...$older, compact('id', 'created', 'used', 'label', 'state', 'agent', 'address')];
+            $record = compact('id', 'created', 'used', 'label', 'state', 'agent', 'address', 'addresses');
+            $this->groups[$name] = [...$older, $record];
         }
     }
 
@@ -58,6 +59,7 @@ final class DeviceList
                 $newest['state'] === 'pending',
                 $newest['state'] === 'machine',
                 count($records),
+                $newest['addresses'] ?: array_filter([$newest['address']]),
             );
         }
 

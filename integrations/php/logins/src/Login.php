@@ -33,6 +33,12 @@ final class Login
         return $letter . substr(hash('sha256', $this->secret ?? $this->user), 0, 31);
     }
 
+    /** @return array{string, ?string, bool} the constructor's arguments, which a session can keep as JSON */
+    public function fields(): array
+    {
+        return [$this->user, $this->secret, $this->isImpersonation];
+    }
+
     public function withNewSecret(): self
     {
         return new self($this->user, bin2hex(random_bytes(24)), $this->isImpersonation);

@@ -9,7 +9,8 @@ use RuntimeException;
 /** A wrong setting, or a command that failed. It never means that a user is logged out. */
 final class LoginsException extends RuntimeException
 {
-    public function __construct(string $problem)
+    /** @param bool $isUnknownForm the server knows neither this command nor one of its words, and has done nothing */
+    public function __construct(string $problem, public readonly bool $isUnknownForm = false)
     {
         parent::__construct("Holdfast: $problem");
     }
@@ -28,6 +29,6 @@ final class LoginsException extends RuntimeException
                 'the token may not do this. It needs the role app, and a scope that includes the prefix.',
             (bool) preg_match('/^[A-Z]{3,} /', $error) => "the server replied $error",
             default => "cannot reach the server ($error). Check the URL and its token, and that the proxy is running.",
-        });
+        }, (bool) preg_match('/ERR (syntax error|unknown command)/i', $error));
     }
 }

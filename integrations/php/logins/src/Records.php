@@ -4,6 +4,8 @@ declare(strict_types=1);
 
 namespace Holdfast\Logins;
 
+use Closure;
+
 /** The keys and commands of Holdfast's specification of login records. All durations are in seconds. */
 final class Records
 {
@@ -12,19 +14,28 @@ final class Records
     private const TTL_FACTOR = 1020;
     private const TRANSITION_BATCH = 100;
 
+    private readonly Commands $commands;
     private readonly string $keys;
-    private readonly ?int $limit;
+    private readonly Closure|int|null $limit;
     private readonly ?int $lifetime;
 
+    /**
+     * @param mixed $limit a number of devices, or a closure that returns one for the framework's user. Null for none.
+     * @param ?Closure(object): mixed $user returns the lasting ID of the framework's user
+     * @param bool $keepsAddresses with false, no record gets an address
+     */
     public function __construct(
         private readonly Connection $connection,
         private readonly string $prefix,
         mixed $limit = null,
         mixed $lifetime = null,
+        private readonly ?Closure $user = null,
+        private readonly bool $keepsAddresses = true,
     ) {
+        $this->commands = new Commands($connection);
         $this->keys = "{$prefix}login:";
-        $this->limit = in_array($limit, [null, ''], true) ? null : self::positive('the limit', $limit);
-        $this->lifetime = in_array($lifetime, [null, ''], true) ? null : self::positive('the lifetime', $lifetime);
+        $this->limit = $limit instanceof Closure ? $limit : self::optional('the limit', $limit);
+        $this->lifetime = self::optional('the lifetime', $lifetime);
     }
 
     public function isStandIn(): bool
@@ -32,37 +43,72 @@ final class Records
         return $this->connection instanceof StandIn;
     }
 
-    /** Returns the login with its new secret. */
-    public function create(Login $login, int $ttl, ?string $agent, ?string $address, bool $isMachine = false): Login
+    public function hasUserFunction(): bool
     {
+        return $this->user !== null;
+    }
+
+    /** The ID that the records of this account carry. `$id` is the framework's own. */
+    public function userOf(object $account, mixed $id): string
+    {
+        return Login::userOf($this->user === null ? $id : ($this->user)($account));
+    }
+
+    /**
+     * Returns the login with its new secret.
+     *
+     * @param ?Closure(): object $account returns the framework's user, if the function for the limit needs it
+     */
+    public function create(
+        Login $login,
+        int $ttl,
+        ?string $agent,
+        ?string $address,
+        bool $isMachine = false,
+        ?Closure $account = null,
+    ): Login {
         $login = $login->withNewSecret();
+        $address = $this->keepsAddresses ? $address : null;
         $details = ['agent' => self::cleaned($agent), 'address' => self::cleaned($address)];
         $words = [$this->key($login), $login->user, json_encode($details), 'PX', $ttl * self::TTL_FACTOR];
         if ($this->lifetime !== null) {
             array_push($words, 'LIFETIME', $this->lifetime * 1000);
         }
-        if ($this->limit !== null && !$login->isImpersonation && !$isMachine) {
-            array_push($words, 'LIMIT', $this->limit, 'PREFIX', "{$this->keys}d");
+        $limit = $login->isImpersonation || $isMachine ? null : $this->limitOf($account);
+        if ($limit !== null) {
+            array_push($words, 'LIMIT', $limit, 'PREFIX', "{$this->keys}d");
         }
-        $state = $login->isImpersonation ? null : ($isMachine ? 'MACHINE' : 'PENDING');
-        $this->sendWithOption(['SESSION.CREATE', ...$words, 'AGENT', $details['agent']], $state);
+        $state = $login->isImpersonation ? [] : [$isMachine ? 'MACHINE' : 'PENDING'];
+        $newer = [...$this->addressWords($login, $address), ...$state];
+        $this->commands->sendWith(['SESSION.CREATE', ...$words, 'AGENT', $details['agent']], $newer);
 
         return $login;
     }
 
     /** @param ?int $ttl replaces the record's TTL. Without it, the check makes a pending login a device. */
-    public function check(Login $login, ?int $ttl = null): bool
+    public function check(Login $login, ?int $ttl = null, ?string $address = null, bool $keepsExpiry = false): bool
     {
         $growth = $ttl === null ? [] : ['PX', $ttl * self::TTL_FACTOR];
+        $words = ['SESSION.CHECK', $this->key($login), $login->user, ...$growth];
+        $newer = [...($keepsExpiry && $ttl === null ? ['KEEPTTL'] : []), ...$this->addressWords($login, $address)];
 
-        return $this->send('SESSION.CHECK', $this->key($login), $login->user, ...$growth) !== 0;
+        return $this->commands->sendWith($words, $newer, trustsRefusal: true) !== 0;
+    }
+
+    /** Gives a record that was just checked this TTL, unless it has a longer one, as that of a remembered login. */
+    public function lengthen(Login $login, int $ttl): void
+    {
+        $remainingMs = $login->secret === null ? -1 : $this->commands->send('PTTL', $this->key($login));
+        if ($remainingMs >= 0 && $remainingMs < $ttl * 1000) {
+            $this->check($login, $ttl);
+        }
     }
 
     /** Moves the record to a new secret. Returns null if it is gone. */
     public function renew(Login $login): ?Login
     {
         $renewed = $login->withNewSecret();
-        $reply = $this->send('SESSION.RENAME', $this->key($login), $this->key($renewed), $login->user);
+        $reply = $this->commands->send('SESSION.RENAME', $this->key($login), $this->key($renewed), $login->user);
 
         return $reply === 0 ? null : $renewed;
     }
@@ -76,13 +122,19 @@ final class Records
         return ($of instanceof Login ? $this->listOf($of->user, $of) : $this->listOf($of, null))->devices();
     }
 
-    /** Returns false if somebody else had already ended the login. */
-    public function logOut(Login $login): bool
+    /** Ends the login and its user's earlier logins. Returns false if somebody else had already ended it. */
+    public function logOut(Login $login, string $reason = Reason::LOGOUT): bool
     {
         // The end of an impersonation ends none of the target's devices, so it leaves their old logins alone.
-        $existed = $login->isImpersonation || $this->endTransition($login->user);
+        $existed = $login->isImpersonation || $this->end(new Login($login->user), $reason);
 
-        return $login->secret === null ? $existed : $this->send('DEL', $this->key($login)) > 0;
+        return $login->secret === null ? $existed : $this->end($login, $reason);
+    }
+
+    /** Deletes this record alone, and returns whether it existed. */
+    public function end(Login $login, string $reason): bool
+    {
+        return $this->delete([$login->id()], $reason);
     }
 
     /** Ends every record that the device stands for in the list, and returns whether the user had this device. */
@@ -91,34 +143,40 @@ final class Records
         if (!preg_match('/^[dit][0-9a-f]{31}$/D', $id)) {
             return false;
         }
-        $hadTransition = $this->endTransition($user);
+        $hadTransition = $this->end(new Login($user), Reason::OTHER_DEVICE);
         if ($id === (new Login($user))->id()) {
             return $hadTransition;
         }
-        // A cluster client cannot delete keys of several slots with one command.
-        $ids = $this->listOf($user, $current)->idsWith($id);
-        $commands = array_map(fn (string $one) => ['DEL', $this->keys . $one], $ids);
 
-        return $ids !== [] && array_sum($this->connection->send(...$commands)) > 0;
+        return $this->delete($this->listOf($user, $current)->idsWith($id), Reason::OTHER_DEVICE);
     }
 
-    public function endAll(string $user, ?Login $except = null): int
+    public function endAll(string $user, ?Login $except = null, string $reason = Reason::APPLICATION): int
     {
         $kept = $except === null ? [] : ['EXCEPT', $this->key($except)];
+        $words = ['SESSION.DELUSER', $user, 'PREFIX', $this->keys, ...$kept];
 
-        return $this->send('SESSION.DELUSER', $user, 'PREFIX', $this->keys, ...$kept);
+        return $this->commands->sendWith($words, ['REASON', $reason], trustsRefusal: true);
     }
 
     /**
      * Creates a record for each user's logins from before the package, and returns their number.
      *
-     * @param iterable<mixed> $users
+     * @param iterable<mixed> $users the IDs that the records carry, as `userOf` returns them
+     * @param ?string $tenant the tenant of these users. The transition runs once for each.
      */
-    public function beginTransition(iterable $users, mixed $days): int
+    public function beginTransition(iterable $users, mixed $days, ?string $tenant = null): int
     {
         $ms = (string) (self::positive('the number of days', $days) * 86_400_000);
-        $marker = "{$this->prefix}transition";
-        if ($this->send('EXISTS', $marker) !== 0) {
+        if ($tenant === '') {
+            throw new LoginsException("the tenant's name is empty. Name the tenant whose users these are.");
+        }
+        if ($tenant !== null && $this->user === null) {
+            throw new LoginsException("a tenant's transition needs the setting `user`, which tells users apart.");
+        }
+        $ofSite = "{$this->prefix}transition";
+        $marker = $tenant === null ? $ofSite : "$ofSite:$tenant";
+        if ($this->commands->sendAll([['EXISTS', $ofSite], ['EXISTS', $marker]]) !== [0, 0]) {
             throw new LoginsException('the transition has run already. A second run would revive ended logins.');
         }
         $rest = ['{"agent":"","address":""}', 'PX', $ms, 'LIFETIME', $ms];
@@ -126,15 +184,15 @@ final class Records
         foreach ($users as $id) {
             $login = new Login(Login::userOf($id));
             if (count($batch) === self::TRANSITION_BATCH) {
-                $this->connection->send(...array_splice($batch, 0));
+                $this->commands->sendAll(array_splice($batch, 0));
             }
             $batch[] = ['SESSION.CREATE', $this->key($login), $login->user, ...$rest];
             $count++;
         }
         // An empty list is probably a mistake, which must not use up the only run.
         if ($count > 0) {
-            $this->connection->send(...$batch);
-            $this->send('SET', $marker, date(DATE_ATOM));
+            $this->commands->sendAll($batch);
+            $this->commands->send('SET', $marker, date(DATE_ATOM));
         }
 
         return $count;
@@ -142,14 +200,20 @@ final class Records
 
     private function listOf(string $user, ?Login $current): DeviceList
     {
-        $rows = $this->sendWithOption(['SESSION.LIST', $user, 'PREFIX', $this->keys, 'WITHVALUES'], 'WITHSTATE');
+        $words = ['SESSION.LIST', $user, 'PREFIX', $this->keys, 'WITHVALUES'];
+        $rows = $this->commands->sendWith($words, ['WITHSTATE', 'WITHADDRESSES']);
 
         return new DeviceList($rows, $this->keys, $current?->id());
     }
 
-    private function endTransition(string $user): bool
+    /** @param list<string> $ids */
+    private function delete(array $ids, string $reason): bool
     {
-        return $this->send('DEL', $this->key(new Login($user))) > 0;
+        // A cluster client cannot delete keys of several slots with one command.
+        $newer = array_map(fn (string $id) => ['SESSION.END', $this->keys . $id, 'REASON', $reason], $ids);
+        $older = array_map(fn (string $id) => ['DEL', $this->keys . $id], $ids);
+
+        return array_sum($this->commands->sendEither($newer, $older, trustsRefusal: true)) > 0;
     }
 
     private function key(Login $login): string
@@ -157,26 +221,15 @@ final class Records
         return $this->keys . $login->id();
     }
 
-    private function send(string|int ...$words): mixed
+    private function limitOf(?Closure $account): ?int
     {
-        return $this->connection->send(array_map(strval(...), $words))[0]
-            ?? throw new LoginsException("$words[0] got no reply. Check that the proxy is running.");
+        return $this->limit instanceof Closure ? self::optional('the limit', ($this->limit)($account())) : $this->limit;
     }
 
-    /**
-     * A proxy of 0.10.0 refuses the option, and has then done nothing, so this repeats the command without it.
-     *
-     * @param list<string|int> $words
-     */
-    private function sendWithOption(array $words, ?string $option): mixed
+    /** @return list<string> */
+    private function addressWords(Login $login, ?string $address): array
     {
-        try {
-            return $this->send(...$words, ...(array) $option);
-        } catch (LoginsException $error) {
-            $isRefused = $option !== null && str_contains($error->getMessage(), 'ERR syntax error');
-
-            return $isRefused ? $this->send(...$words) : throw $error;
-        }
+        return $this->keepsAddresses && $login->secret !== null && $address ? ['ADDRESS', $address] : [];
     }
 
     private static function cleaned(?string $header): string
@@ -186,6 +239,11 @@ final class Records
         preg_match('/^.{0,' . self::HEADER_LENGTH_MAX . '}/su', preg_replace('/\p{Cc}/u', '', $valid), $match);
 
         return $match[0];
+    }
+
+    private static function optional(string $name, mixed $value): ?int
+    {
+        return in_array($value, [null, ''], true) ? null : self::positive($name, $value);
     }
 
     private static function positive(string $name, mixed $value): int

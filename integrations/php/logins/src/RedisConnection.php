@@ -21,8 +21,11 @@ final class RedisConnection implements Connection
 
     private ?object $client = null;
 
-    /** @param Closure(): object $connect is called at the first command, and at the first one after a failure */
-    public function __construct(private readonly Closure $connect)
+    /**
+     * @param Closure(): object $connect is called at the first command, and at the first one after a failure
+     * @param ?Closure(): mixed $discard is called after a failure, if `$connect` would return the same dead client
+     */
+    public function __construct(private readonly Closure $connect, private readonly ?Closure $discard = null)
     {
     }
 
@@ -45,8 +48,12 @@ final class RedisConnection implements Connection
         } catch (LoginsException $error) {
             throw $error;
         } catch (Throwable $error) {
-            $this->client = null;
-            throw LoginsException::explaining($error->getMessage());
+            $explained = LoginsException::explaining($error->getMessage());
+            if (!$explained->isUnknownForm) {
+                $this->client = null;
+                $this->discard?->__invoke();
+            }
+            throw $explained;
         }
     }
 

@@ -9,10 +9,13 @@ use Psr\Log\LoggerInterface;
 use Stringable;
 use Symfony\Component\HttpFoundation\Request;
 use Symfony\Component\HttpKernel\Exception\HttpException;
+use Throwable;
 
 /** One request's logins in one guard or firewall. A subclass connects them to its framework's session and cookies. */
 abstract class SessionLogins
 {
+    use AcrossGuards;
+
     protected const CONFIRMATION_SECONDS = 600;
 
     /** @var list<Login> the device's own login, followed by any impersonations. All of their records must exist. */
@@ -24,10 +27,20 @@ abstract class SessionLogins
     private array $checked = [];
     /** The TTL of the device's record, if this request has created it. A check with a TTL leaves it pending. */
     private ?int $createdFor = null;
+    /** The session's TTL that the records are known to outlast. */
+    private int $coveredTtl = 0;
     private bool $isMachine = false;
+    /** The user whom the application has authenticated in this request. */
+    private ?string $proven = null;
+    /** Repeats this request's last login with proof, if it had none. */
+    private ?Closure $enterWithProof = null;
 
-    public function __construct(protected readonly Records $records, private readonly LoggerInterface $logger)
-    {
+    /** @param string $name the guard's name, as `others()` of the other guards has it */
+    public function __construct(
+        protected readonly Records $records,
+        private readonly LoggerInterface $logger,
+        protected readonly string $name = '',
+    ) {
     }
 
     /** Records a login that fired no event, at once instead of at the end of the request. */
@@ -45,13 +58,25 @@ abstract class SessionLogins
     /** @return list<Device> any user's devices, as for an administrator's page. It needs no request. */
     public function devicesOf(mixed $user): array
     {
-        return $this->records->list(Login::userOf($user));
+        return $this->records->list($this->idOf($user));
     }
 
     /** Call this before the login of a program that returns its cookies. The limit on devices does not count it. */
     public function markAsMachine(): void
     {
         $this->isMachine = true;
+    }
+
+    /**
+     * Says that this request has verified the user's identity, as by single sign-on, so that logging this user in is no
+     * impersonation. Call it before or after that login.
+     */
+    public function markAsAuthenticated(mixed $user): void
+    {
+        $this->proven = $this->idOf($user);
+        if ($this->proven === $this->user()) {
+            $this->enterWithProof?->__invoke();
+        }
     }
 
     /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
@@ -65,7 +90,7 @@ abstract class SessionLogins
     {
         $this->current();
         $this->authenticatedAt = time();
-        $this->store(false);
+        $this->save(false);
     }
 
     /**
@@ -93,16 +118,16 @@ abstract class SessionLogins
     {
         $this->confirmed();
 
-        return $this->renewAndEndOthers() ?? throw new HttpException(401, 'This login has ended.');
+        return $this->renewAndEndOthers(Reason::OTHER_DEVICE) ?? throw new HttpException(401, 'This login has ended.');
     }
 
     /** Ends all logins of any user, and returns their number. It needs no request. */
-    public function endAll(mixed $user): int
+    public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
     {
-        $user = Login::userOf($user);
+        $user = $this->idOf($user);
         // The request may log in again afterwards, unless somebody else had already ended its login.
         $isOwn = in_array($user, array_column($this->chain, 'user'), true) && $this->recheck($this->chain);
-        $count = $this->records->endAll($user);
+        $count = $this->records->endAll($user, reason: $reason);
         if ($isOwn) {
             $this->forget();
         }
@@ -121,12 +146,31 @@ abstract class SessionLogins
     /** Leaves the request without a user after an error, while the browser keeps the login that it came with. */
     abstract protected function detach(): void;
 
+    /** The ID that the records of a user carry, whom the application names. A subclass also accepts its own users. */
+    protected function idOf(mixed $user): string
+    {
+        return Login::userOf($user);
+    }
+
+    /** Whether this request moves the session's expiry, and so that of its records. */
+    protected function renewsSession(): bool
+    {
+        return true;
+    }
+
     /** @return array<string, mixed> only arrays and scalars, so that a session can be JSON */
     protected function state(): array
     {
-        $chain = array_map(fn (Login $login) => [$login->user, $login->secret, $login->isImpersonation], $this->chain);
+        $chain = array_map(fn (Login $login) => $login->fields(), $this->chain);
 
-        return ['chain' => $chain, 'authenticatedAt' => $this->authenticatedAt];
+        return ['chain' => $chain, 'authenticatedAt' => $this->authenticatedAt, 'ttl' => $this->coveredTtl];
+    }
+
+    /** Writes the chain and its requirements into the session. */
+    protected function save(bool $hasNewSecret): void
+    {
+        $this->store($hasNewSecret);
+        $this->saveRequired();
     }
 
     /**
@@ -139,6 +183,8 @@ abstract class SessionLogins
     {
         $chain = array_map(fn (array $fields) => new Login(...$fields), $state['chain'] ?? []);
         if ($chain !== [] && end($chain)->user === end($found)->user) {
+            $this->coveredTtl = $state['ttl'] ?? 0;
+
             return $this->admit($chain, $state['authenticatedAt']);
         }
 
@@ -146,12 +192,30 @@ abstract class SessionLogins
         return $this->admit($found, $this->records->isStandIn() ? time() : 0);
     }
 
-    /** Checks the login of a "remember me" cookie. */
-    protected function admitRemembered(string $user, string $cookie): bool
+    /**
+     * Checks the login of a "remember me" cookie.
+     *
+     * @param int $ttl the seconds for which the framework keeps an idle session, which such a login outlasts
+     */
+    protected function admitRemembered(string $user, string $cookie, int $ttl = 0): bool
     {
         $secret = $this->request()->cookies->all()[$cookie] ?? null;
+        $this->coveredTtl = $ttl;
 
         return $this->admit([new Login($user, is_string($secret) ? $secret : null)], 0);
+    }
+
+    /** Lengthens the records of an admitted session if its TTL has grown. Otherwise it sends no command. */
+    protected function outlast(int $ttl): void
+    {
+        if ($ttl <= $this->coveredTtl || ($this->chain[0]->secret ?? null) === null) {
+            return;
+        }
+        foreach ($this->withRequired($this->chain) as [$guard, $login]) {
+            $this->guarded(fn () => $guard->records->lengthen($login, $ttl));
+        }
+        $this->coveredTtl = $ttl;
+        $this->save(false);
     }
 
     /**
@@ -160,48 +224,82 @@ abstract class SessionLogins
      * @param bool $isAuthenticated whether it has presented the user's credentials
      * @param int $ttl the seconds for which the framework keeps an idle session
      * @param ?int $rememberedFor the seconds of a new "remember me" cookie
+     * @param ?Closure(): object $account returns the framework's user, if the function for the limit needs it
      */
-    protected function enter(string $user, bool $isAuthenticated, int $ttl, ?int $rememberedFor): void
-    {
-        $chain = $this->chain ?: ($isAuthenticated ? [] : $this->ended);
+    protected function enter(
+        string $user,
+        bool $isAuthenticated,
+        int $ttl,
+        ?int $rememberedFor,
+        ?Closure $account = null,
+    ): void {
+        $isAuthenticated = $isAuthenticated || $user === $this->proven;
+        $chain = $isAuthenticated ? ($this->chain ?: $this->suspended) : $this->held();
         // A repeated login, or the return from an impersonation, keeps its record.
         $at = array_search($user, array_column($chain, 'user'), true);
-        $isNew = $at === false;
+        $isNew = $at === false || ($isAuthenticated && $chain[$at]->isImpersonation);
         $kept = $isNew ? ($isAuthenticated ? [] : $chain) : array_slice($chain, 0, $at + 1);
-        $ttl = max($ttl, $rememberedFor ?? 0);
-        $this->guarded(function () use ($user, $chain, &$kept, $isNew, $ttl, $rememberedFor): void {
-            array_map($this->records->logOut(...), array_slice($chain, count($kept)));
-            if ($isNew) {
-                $request = $this->request();
-                $login = new Login($user, isImpersonation: $kept !== []);
-                $agent = $request->headers->get('User-Agent');
-                $kept[] = $this->records->create($login, $ttl, $agent, $request->getClientIp(), $this->isMachine);
-                $this->createdFor = $login->isImpersonation ? $this->createdFor : $ttl;
-            } elseif ($rememberedFor !== null && $kept[0]->secret !== null) {
-                $this->records->check($kept[0], $ttl);
-                $this->createdFor = $this->createdFor === null ? null : $ttl;
-            }
-        });
-        if ($isAuthenticated || $chain === []) {
+        $required = $isNew && !$isAuthenticated ? $this->requiredFor($user) : $this->required;
+        $isImpersonation = $isNew && !$isAuthenticated && ($kept !== [] || $required !== []);
+        $longest = max($ttl, $rememberedFor ?? 0);
+
+        $reason = $isNew ? Reason::REPLACED : Reason::IMPERSONATION_END;
+        foreach (array_slice($chain, count($kept)) as $login) {
+            $this->guarded(fn () => $this->records->logOut($login, $reason));
+        }
+        if ($isNew) {
+            $login = new Login($user, isImpersonation: $isImpersonation);
+            $kept[] = $this->create($login, $isImpersonation ? $ttl : $longest, $account);
+        } elseif ($rememberedFor !== null && $kept[0]->secret !== null && !$kept[0]->isImpersonation) {
+            $this->guarded(fn () => $this->records->check($kept[0], $longest));
+            $this->createdFor = $this->createdFor === null ? null : $longest;
+        }
+
+        if ($isAuthenticated || ($chain === [] && !$isImpersonation)) {
             $this->authenticatedAt = time();
-        } elseif ($kept !== $chain) {
+        } elseif ($kept !== $this->chain) {
             $this->authenticatedAt = 0;
         }
-        [$this->chain, $this->ended] = [$kept, []];
-        $this->store($isNew);
+        $this->coveredTtl = $isNew && count($kept) === 1 ? $ttl : $this->coveredTtl;
+        $this->required = end($kept)->isImpersonation ? $required : [];
+        [$this->chain, $this->suspended, $this->ended] = [$kept, [], []];
+        $again = fn () => $this->enter($user, true, $ttl, $rememberedFor, $account);
+        $this->enterWithProof = $isAuthenticated ? null : $again;
+        $this->save($isNew);
     }
 
     protected function logOut(): void
     {
-        $existed = $this->guarded(fn () => array_map($this->records->logOut(...), $this->chain));
+        $chain = $this->chain ?: $this->suspended;
+        $existed = $this->guarded(fn () => array_map($this->records->logOut(...), $chain));
         if (in_array(false, $existed, true)) {
-            $this->ended = $this->chain;
+            $this->ended = $chain;
         }
-        [$this->chain, $this->authenticatedAt] = [[], 0];
+        [$this->chain, $this->suspended, $this->authenticatedAt] = [[], [], 0];
+    }
+
+    /**
+     * Ends the records of a login that has left the session without a logout, unless another guard requires them.
+     *
+     * @param bool $isRemembered whether the browser can still log in by a cookie, which needs the device's record
+     */
+    protected function abandon(bool $isRemembered): void
+    {
+        [$this->chain, $this->suspended] = [[], $this->chain ?: $this->suspended];
+        if ($this->isRequired()) {
+            return;
+        }
+        foreach (array_splice($this->suspended, 0) as $login) {
+            if ($login->isImpersonation) {
+                $this->records->end($login, Reason::IMPERSONATION_END);
+            } elseif ($login->secret !== null && !$isRemembered) {
+                $this->records->end($login, Reason::APPLICATION);
+            }
+        }
     }
 
     /** Returns null, and ends nothing, if this device's record is gone. */
-    protected function renewAndEndOthers(): ?int
+    protected function renewAndEndOthers(string $reason = Reason::PASSWORD_CHANGE): ?int
     {
         $login = $this->current();
         if (!$this->recheck(array_slice($this->chain, 0, -1))) {
@@ -214,9 +312,10 @@ abstract class SessionLogins
             return null;
         }
         $this->chain = [...array_slice($this->chain, 0, -1), $renewed];
-        $this->store(true);
+        $this->save(true);
+        $this->replaceRequired($login, $renewed);
 
-        return $this->records->endAll($login->user, $renewed);
+        return $this->records->endAll($login->user, $renewed, $reason);
     }
 
     protected function user(): ?string
@@ -240,37 +339,52 @@ abstract class SessionLogins
     {
         try {
             return $work();
-        } catch (LoginsException $error) {
+        } catch (Throwable $error) {
             $this->detach();
             throw $error;
         }
     }
 
+    private function create(Login $login, int $ttl, ?Closure $account): Login
+    {
+        [$agent, $address] = [$this->request()->headers->get('User-Agent'), $this->request()->getClientIp()];
+        $this->createdFor = $login->isImpersonation ? $this->createdFor : $ttl;
+        $create = fn () => $this->records->create($login, $ttl, $agent, $address, $this->isMachine, $account);
+
+        return $this->guarded($create);
+    }
+
     /** @param list<Login> $chain */
     private function admit(array $chain, int $authenticatedAt): bool
     {
-        foreach ($chain as $login) {
-            $check = fn () => $this->exists($login);
-            if (!($this->checked[$login->id() . $login->user] ??= $this->guarded($check))) {
+        if (!$this->loadRequired($chain)) {
+            $this->refuse($chain[0]);
+
+            return false;
+        }
+        foreach ($this->withRequired($chain) as [$guard, $login]) {
+            $check = fn () => $guard->exists($login);
+            if (!($guard->checked[$login->id() . $login->user] ??= $this->guarded($check))) {
                 $this->refuse($login);
 
                 return false;
             }
         }
         [$this->chain, $this->authenticatedAt] = [$chain, $authenticatedAt];
+        $this->suspendRequired();
 
         return true;
     }
 
     /**
-     * Whether these records of the request still exist. Otherwise the request is refused.
+     * Whether these records of the request, and those that they require, still exist. Otherwise the request is refused.
      *
      * @param list<Login> $logins
      */
     private function recheck(array $logins): bool
     {
-        foreach ($logins as $login) {
-            if (!$this->exists($login)) {
+        foreach ($this->withRequired($logins) as [$guard, $login]) {
+            if (!$guard->exists($login)) {
                 $this->refuse($login);
 
                 return false;
@@ -282,9 +396,9 @@ abstract class SessionLogins
 
     private function exists(Login $login): bool
     {
-        $isDevice = $login->secret !== null && !$login->isImpersonation;
+        $ttl = $login->secret !== null && !$login->isImpersonation ? $this->createdFor : null;
 
-        return $this->records->check($login, $isDevice ? $this->createdFor : null);
+        return $this->records->check($login, $ttl, $this->request()->getClientIp(), !$this->renewsSession());
     }
 
     private function confirmed(): Login
@@ -305,7 +419,7 @@ abstract class SessionLogins
 
     private function forget(): void
     {
-        [$this->chain, $this->authenticatedAt] = [[], 0];
+        [$this->chain, $this->suspended, $this->authenticatedAt] = [[], [], 0];
         $this->clear();
     }
 }

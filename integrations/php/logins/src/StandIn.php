@@ -14,6 +14,8 @@ final class StandIn implements Connection
 
     /** A user's pending logins and machines together. */
     private const NON_DEVICES_MAX = 100;
+    private const ADDRESSES_MAX = 3;
+    private const ADDRESS_INTERVAL_MS = 60_000;
 
     /** @var array<string, array<string, mixed>> what `record` returns, in the order of their last use */
     private array $records = [];
@@ -43,11 +45,13 @@ final class StandIn implements Connection
 
         return match ($command) {
             'SESSION.CREATE' => $this->create($first, $second, $rest[0], $options, $state),
-            'SESSION.CHECK' => $this->check($first, $second, isReturn: $rest === []),
+            'SESSION.CHECK' => $this->check($first, $second, $rest),
             'SESSION.RENAME' => $this->rename($first, $second, $rest[0]),
             'SESSION.LIST' => $this->rows($first, $rest[0]),
             'SESSION.DELUSER' => $this->endUser($first, $rest[0], $options['EXCEPT'] ?? ''),
-            'DEL' => $this->end($first),
+            'DEL', 'SESSION.END' => $this->end($first),
+            // Only the lifetime ends a record here.
+            'PTTL' => PHP_INT_MAX,
             // The transition's marker, which the stand-in does not need.
             default => 0,
         };
@@ -67,7 +71,8 @@ final class StandIn implements Connection
         return 'OK';
     }
 
-    private function check(string $key, string $user, bool $isReturn = false): int
+    /** @param ?list<string> $words the options of SESSION.CHECK. Null if another command looks for the record. */
+    private function check(string $key, string $user, ?array $words = null): int
     {
         $record = $this->records[$key] ?? $this->record($user);
         $hasSecret = !preg_match('/login:t[0-9a-f]{31}$/', $key);
@@ -76,11 +81,24 @@ final class StandIn implements Connection
         }
         unset($this->records[$key]);
         $this->records[$key] = [...$record, 'used' => self::now()];
-        if ($isReturn && $record['state'] === 'pending') {
+        if ($hasSecret && in_array('ADDRESS', $words ?? [], true)) {
+            $this->noteAddress($key, end($words));
+        }
+        if ($words !== null && !in_array('PX', $words, true) && $record['state'] === 'pending') {
             $this->promote($key);
         }
 
         return 1;
+    }
+
+    private function noteAddress(string $key, string $address): void
+    {
+        $record = &$this->records[$key];
+        $isDue = self::now() - ($record['noted'] ?? 0) >= self::ADDRESS_INTERVAL_MS;
+        if ($isDue && filter_var($address, FILTER_VALIDATE_IP) && !in_array($address, $record['addresses'], true)) {
+            $record['addresses'] = array_slice([$address, ...$record['addresses']], 0, self::ADDRESSES_MAX);
+            $record['noted'] = self::now();
+        }
     }
 
     /** Makes a pending login a device. Its limit counts the devices and the older pending logins. */
@@ -122,7 +140,7 @@ final class StandIn implements Connection
         $records = $this->matching($user, $prefix);
         uasort($records, fn (array $left, array $right) => $left['number'] <=> $right['number']);
         $row = fn (string $key, array $record) =>
-            [$key, $record['created'], $record['used'], $record['value'], null, $record['state']];
+            [$key, $record['created'], $record['used'], $record['value'], null, $record['state'], $record['addresses']];
 
         return array_map($row, array_keys($records), $records);
     }
@@ -160,8 +178,9 @@ final class StandIn implements Connection
     {
         $created = $used = self::now();
         [$number, $ends] = [++$this->created, $created + ($options['LIFETIME'] ?? INF)];
+        $addresses = array_filter([filter_var($options['ADDRESS'] ?? '', FILTER_VALIDATE_IP)]);
 
-        return compact('user', 'value', 'options', 'state', 'number', 'created', 'used', 'ends');
+        return compact('user', 'value', 'options', 'state', 'number', 'created', 'used', 'ends', 'addresses');
     }
 
     /** In milliseconds. */
