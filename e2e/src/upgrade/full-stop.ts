@@ -19,7 +19,6 @@ import {
   hasProxy,
   hasRowLayout,
   isRefused,
-  needsSwitch,
   released,
   releasedClient,
   runReleased,
@@ -49,11 +48,11 @@ await redis?.stop();
 if (isRefused) await refusesRunningCluster();
 await Promise.all([n1.stop(), n2.kill(), n3.stop()]);
 await Promise.all([start(n1), start(n2)]);
-if (needsSwitch) await waitsForLastMember();
+await waitsForLastMember();
 assert.deepEqual(await contentsOf(n1.address), expected);
 if (isRefused) await refusesLastMember();
 await start(n3);
-if (needsSwitch) await untilSwitched([n1, n2, n3]);
+await untilSwitched([n1, n2, n3]);
 // A node that could not read its directory would have rejoined under a new id.
 assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
 for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /damaged|rebuilding/);
@@ -63,7 +62,7 @@ print(`full stop: ${expected.length} sessions and ${(await redis?.verify()) ?? 0
 
 await servesReleasedClients();
 if (hasProxy) await withProxy(released, servesReleasedProxy);
-await (needsSwitch ? refusesReleasedJoiner : admitsReleasedJoiner)();
+await refusesReleasedJoiner();
 await Promise.all([n1.stop(), n2.stop(), n3.stop()]);
 await restoresBackup();
 
@@ -212,15 +211,6 @@ async function refusesReleasedJoiner(): Promise<void> {
   await assert.rejects(joinCluster(await newNode('late'), released), refusal);
   assert.deepEqual(JSON.parse(await run('members', '--json')), JSON.parse(members));
   print('join: a node of the release is refused, and leaves no member behind');
-}
-
-async function admitsReleasedJoiner(): Promise<void> {
-  const late = await newNode('late');
-  await joinCluster(late, released);
-  assert.deepEqual(await contentsOf(late.address), expected);
-  await run('check');
-  await late.stop();
-  print('join: a node of the release joins, and has the same state');
 }
 
 async function restoresBackup(): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v9` starts from the previous release's
- * state machine version, which is also this one's. `v8` to `v3` start from clusters that it holds at earlier ones, and end
+ * state machine version, and `v8` to `v3` from clusters that it holds at earlier ones. Each ends
  * with the switch. The part `proxies` follows the manual.
  */
 import assert from 'node:assert/strict';
@@ -71,6 +71,7 @@ async function bootstrapsBesideRelease(): Promise<void> {
       await node.stop();
       await node.start(flags(i));
     }
+    await untilSwitched(mixed.nodes);
     assert.ok((await client.check()).equal);
   }
   print('bootstrap: nodes of both releases form a cluster together, and agree on its state');
@@ -120,7 +121,6 @@ async function upgradesFrom(version: number): Promise<void> {
 
   for (const node of [n1, n2, n3]) await replace(node, node === n1 ? HOLD : []);
   await verify('second upgrade');
-  if (version === MACHINE_VERSION_MAX) return;
 
   await until('status shows the hold of one node', isHeld, TIMEOUT_MS);
   assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
@@ -134,6 +134,9 @@ async function upgradesFrom(version: number): Promise<void> {
   await verify('switch');
 
   await n1.stop();
-  await cluster.start(n1, [], released);
-  await verify('a rollback after the switch');
+  const refused = await holdfast(['downgrade', '--data', n1.dataDirectory]);
+  assert.match(refused.stderr, /which the previous release cannot run/);
+  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*newer release/s);
+  await cluster.start(n1, []);
+  await verify('a refused rollback after the switch');
 }

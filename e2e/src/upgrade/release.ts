@@ -26,8 +26,6 @@ if (process.argv[2] === undefined || !existsSync(released)) {
 const { version = '0.1.0' } = JSON.parse(readFileSync(resolve(clone, 'package.json'), 'utf8'));
 /** The release from which a rolling upgrade is supported. */
 export const isPrevious = version === '0.10.0';
-/** Its state machine version is older than this release's, so an upgrade ends with a switch. */
-export const needsSwitch = version.localeCompare('0.9.0', 'en', { numeric: true }) < 0;
 /** This release refuses to run beside its nodes. */
 export const isRefused = version.localeCompare('0.6.0', 'en', { numeric: true }) < 0;
 /** Nodes of earlier releases have other protocol IDs. */

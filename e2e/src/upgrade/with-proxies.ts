@@ -8,7 +8,7 @@ import { settled } from '../failure-detection/settled.ts';
 import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
-import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
+import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { LoginRecords } from './login-records.ts';
 import { servesPolicies } from './policies.ts';
 import { released, runReleased } from './release.ts';
@@ -80,7 +80,7 @@ export async function upgradesWithProxies(): Promise<void> {
   for (const node of await leaderLast()) {
     await runReleased('drain', node.name, ...nodeFlags);
     await node.stop();
-    await cluster.start(node, []);
+    await cluster.start(node, ['--hold-upgrade']);
     await logins.check();
   }
   await late.upgrade();
@@ -110,6 +110,8 @@ export async function upgradesWithProxies(): Promise<void> {
     await node.stop();
     await cluster.start(node, []);
   }
+  await untilSwitched(processes.nodes);
+  await logins.check();
   await servesPolicies(processes.addresses, [late.address, early.address]);
   await servesStreams([late.address, early.address]);
   await cluster.settle();

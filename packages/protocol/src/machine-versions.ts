@@ -110,10 +110,20 @@ export const sinceVersion = {
   policies: 9,
   /** `set-user` and `revoke-keys` exist, and under a policy, a session keeps its user when a string replaces its data. */
   keyUsers: 9,
+
+  // Version 10, release 0.11.0.
+  /** A write that can end a session carries the name of its token, and the reason that its client gave. */
+  actors: 10,
+  /** An event has its cause, the token and the reason, and both events of a rename are marked. Old events are dropped. */
+  eventDetails: 10,
+  /** Tokens can have the role `helpdesk`. */
+  helpdeskRole: 10,
+  /** A login record's addresses can be updated without moving its expiry. */
+  addressTags: 10,
 } as const;
 
 /** The newest state machine version that this code can run. */
-export const MACHINE_VERSION_MAX = 9;
+export const MACHINE_VERSION_MAX = 10;
 
 let decodedVersion: number = MACHINE_VERSION_MAX;
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { MACHINE_VERSION_MAX, RequestError } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, RequestError, sinceVersion } from '@holdfast/protocol';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { codeOf, TestClient } from './test-client.ts';
 
-const [old, recent] = [MACHINE_VERSION_MAX - 1, MACHINE_VERSION_MAX];
+const [old, recent] = [sinceVersion.policies - 1, MACHINE_VERSION_MAX];
 
 describe('a rolling upgrade', () => {
   let cluster: ScriptedCluster;
@@ -22,7 +22,7 @@ describe('a rolling upgrade', () => {
     }
   }
 
-  /** A policy needs the newest version. */
+  /** The old version has no policies. */
   const setPolicy = (number: number) =>
     client.write(cluster.node(number), { type: 'set-policy', pattern: 's*', db: 0, stayDeletedMs: 60_000 });
   const versions = () => cluster.live.map(({ replica }) => replica.machine.version);

@@ -272,7 +272,7 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
     // Runs that check latency start on the newest version, because they use a proxy, which would have to wait for the
     // upgrade.
-    firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(6) : MACHINE_VERSION_MAX,
+    firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(7) : MACHINE_VERSION_MAX,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),
