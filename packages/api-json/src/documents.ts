@@ -32,16 +32,19 @@ export function sessionDocument({ id, metadata }: Item, data: unknown, wallOffse
 }
 
 /** A session event. `data` is present only if the session has ended. */
-interface Event extends Omit<SessionEvent, 'order' | 'data'> {
+interface Event extends Omit<SessionEvent, 'order' | 'data' | 'details'> {
+  readonly cause: string | null;
+  readonly by: string | null;
+  readonly reason: string | null;
   readonly next: string;
   readonly data?: unknown;
 }
 
 export function eventDocument(
-  { type, id, revision, next, timeMs, metadata, ...rest }: Event,
+  { type, id, revision, next, timeMs, metadata, cause, by, reason, ...rest }: Event,
   wallOffsetMs: number,
 ): object {
-  const event = { type, id, revision, next, time: formatTime(timeMs + wallOffsetMs) };
+  const event = { type, id, revision, next, time: formatTime(timeMs + wallOffsetMs), cause, by, reason };
   const data = 'data' in rest ? { data: toJson(rest.data) } : {};
   return { ...event, ...data, metadata: metadataDocument(metadata, wallOffsetMs) };
 }

@@ -1,7 +1,8 @@
 /** Parses and formats the JSON of the command line and the HTTP API. */
 export * from './documents.ts';
+export { describeEnding } from './ending-description.ts';
 export * from './filter-times.ts';
-export { describeCause, historyDocument } from './history-document.ts';
+export { historyDocument } from './history-document.ts';
 export { membersDocument, readMembersDocument } from './members-document.ts';
 export * from './parse-units.ts';
 export { readJson } from './read-json.ts';

@@ -28,6 +28,8 @@ interface CallOptions {
 }
 
 interface DeleteOptions extends CallOptions {
+  /** For the history and the events. */
+  readonly reason?: string | undefined;
   /** Called after each batch with the number of sessions deleted so far. */
   readonly onProgress?: (deleted: number) => void;
 }

@@ -1,5 +1,5 @@
 /** Shared by all commands: strict parsing, and the options for connecting to a cluster. */
-import { type Answers, type ClientCommand, checkCommand, type Request } from '@holdfast/protocol';
+import { type Answers, type ClientCommand, checkCommand, checkReason, limits, type Request } from '@holdfast/protocol';
 import { Command, Option } from 'commander';
 import { ExitWith, exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
@@ -156,6 +156,7 @@ function tokenFileOf({ HOLDFAST_TOKEN_FILE: path }: Io['env']): string | undefin
 
 export interface WriteOptions extends ClusterOptions {
   readonly requestId?: string;
+  readonly reason?: string;
 }
 
 export function writeCommand(io: Io, name: string): Command {
@@ -163,6 +164,18 @@ export function writeCommand(io: Io, name: string): Command {
     '--request-id <id>',
     'retry an earlier request without applying it twice',
     requestId,
+  );
+}
+
+/** A write that can end sessions. */
+export function deletingCommand(io: Io, name: string): Command {
+  return writeCommand(io, name).option(
+    '--reason <text>',
+    `why, for the history and the events; at most ${limits.reasonBytesMax} bytes`,
+    (value) => {
+      checkReason(value);
+      return value;
+    },
   );
 }
 
@@ -179,8 +192,8 @@ export function sendWrite<O extends ClientCommand['type']>(
   });
 }
 
-export function writeOptions({ requestId }: WriteOptions): { readonly requestId?: string } {
-  return requestId === undefined ? {} : { requestId };
+export function writeOptions({ requestId, reason }: WriteOptions): Pick<WriteOptions, 'requestId' | 'reason'> {
+  return { ...(requestId !== undefined && { requestId }), ...(reason !== undefined && { reason }) };
 }
 
 function requestId(value: string): string {

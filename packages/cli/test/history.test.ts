@@ -3,7 +3,10 @@ import type { UserHistory } from '@holdfast/protocol';
 import { FakeIo } from './fake-io.ts';
 
 const device = 'Ann\u001b[2J\t\n\u202ephone';
-const item = { endedAt: 60_000, cause: 'user-limit', device, db: 5, createdAt: 1_000, lastAccessedAt: 2_000 } as const;
+const item = {
+  ...({ endedAt: 60_000, cause: 'deleted', device, db: 5, createdAt: 1_000, lastAccessedAt: 2_000 } as const),
+  ...{ user: 'ann', by: 'alice', reason: '\u202eticket "4711"', addresses: ['192.0.2.7', '\u001b[2J'] },
+};
 
 function run(line: string, history: Partial<UserHistory>, isTTY = false) {
   const io = new FakeIo();
@@ -16,10 +19,13 @@ describe('holdfast history', () => {
   for (const isTTY of [false, true]) {
     it(`prints a device as text in a ${isTTY ? 'terminal' : 'pipe'}, and since when the history is complete`, async () => {
       const { stdout, stderr } = await run('history --user ann', { items: [item], cursor: '7.0' }, isTTY);
-      assert.match(stdout, /^1970-01-01T00:01:00.000Z\s+user-limit\s+Ann\S+phone\s+5\s+1970\S+\s+1970\S+\n$/m);
+      assert.match(
+        stdout,
+        /^1970-01-01T00:01:00.000Z\s+deleted\s+Ann\S+phone\s+5\s+1970\S+\s+1970\S+\s+192\.0\.2\.7,/m,
+      );
+      assert.match(stdout, /\sended by alice: "\S+ticket \S+4711\S+"\n$/);
       assert.ok(!stdout.includes('\u001b') && !stdout.includes('\u202e'));
       assert.match(stderr, /complete since 1970-01-01T00:00:00.500Z.*\n.*--cursor 7\.0/);
-      assert.equal(stderr.includes("user-limit: a newer login exceeded the user's session limit"), isTTY);
     });
   }
 

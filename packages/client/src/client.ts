@@ -117,6 +117,7 @@ export class Client extends Operations implements AsyncDisposable {
     try {
       open = this.#prepare(request, options, read, absentAsUndefined);
       open.sender = (options as RelayOptions)[senderOption];
+      if (open.isWrite) open.reason = options.reason;
       open.hasDefaultTimeout = (options.timeoutMs ?? this.#settings.timeoutMs) === undefined;
       if (open.isWrite && (open.hasDefaultTimeout || this.#settings.proxy !== undefined))
         open.attemptMsMax = timeouts.requestMs + transferMs(open.body.length);

@@ -1,4 +1,4 @@
-import { CREDENTIALS_MAX, type Extensions, invalid, type RelayedSender } from '@holdfast/protocol';
+import { CREDENTIALS_MAX, checkReason, type Extensions, invalid, type RelayedSender } from '@holdfast/protocol';
 import type { Host } from '@holdfast/transport';
 import { nodeAddresses } from './failover/node-addresses.ts';
 import { NodeList } from './failover/node-list.ts';
@@ -57,6 +57,11 @@ export interface RequestOptions {
    * results.
    */
   readonly requestId?: string | undefined;
+  /**
+   * Why this write ends sessions, for the history and the events: up to 100 bytes of printable text. It is dropped below
+   * state machine version 10.
+   */
+  readonly reason?: string | undefined;
 }
 
 /**
@@ -126,7 +131,8 @@ export function settingsOf(options: ClientOptions): Settings {
 }
 
 /** @throws {RequestError} VALIDATION */
-export function checkOptions({ timeoutMs, signal }: RequestOptions): void {
+export function checkOptions({ timeoutMs, signal, reason }: RequestOptions): void {
+  if (reason !== undefined) checkReason(reason);
   if (timeoutMs !== undefined) checkTimeout(timeoutMs);
   checkSignal(signal);
 }

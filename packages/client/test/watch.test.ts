@@ -129,7 +129,7 @@ describe('a watch', () => {
     const watch = clientOf([node]).watch<{ cart: number[] }>({ fromRevision: 11 });
     const { value } = await watch.next();
     const expected = { type: 'expire', id: 'a', revision: 11, next: '11.1', timeMs: 5, metadata };
-    assert.deepEqual(value, { ...expected, data: { cart: [1] } });
+    assert.deepEqual(value, { ...expected, cause: null, by: null, reason: null, data: { cart: [1] } });
   });
 
   it('resumes from its position through another node', async () => {

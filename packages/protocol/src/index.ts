@@ -1,5 +1,6 @@
 /** The protocol between Holdfast's clients and nodes. */
 
+export * from './actor.ts';
 export * from './bytes/decode-value.ts';
 export * from './bytes/encode-value.ts';
 export * from './bytes/fields.ts';
@@ -42,7 +43,7 @@ export type * from './operations/cluster/check.ts';
 export type * from './operations/cluster/deletion-report.ts';
 export type * from './operations/cluster/drain.ts';
 export type * from './operations/cluster/history.ts';
-export { endCauses, parseHistoryCursor } from './operations/cluster/history.ts';
+export { completeHistoryItem, endCauses, parseHistoryCursor } from './operations/cluster/history.ts';
 export type * from './operations/cluster/keys.ts';
 export type * from './operations/cluster/members.ts';
 export type * from './operations/cluster/membership.ts';
@@ -81,7 +82,14 @@ export {
   type TxnWrite,
   txnCommand,
 } from './operations/sessions/txn.ts';
-export { type EventFilter, type EventPage, eventTypes, type SessionEvent } from './operations/sessions/watch.ts';
+export {
+  type EventDetails,
+  type EventFilter,
+  type EventPage,
+  eventDetails,
+  eventTypes,
+  type SessionEvent,
+} from './operations/sessions/watch.ts';
 export type { AccessCommand } from './operations/shared/access-body.ts';
 export { type Access, type AccessRow, AccessRows } from './operations/shared/access-rows.ts';
 export * from './operations/shared/backup-status.ts';

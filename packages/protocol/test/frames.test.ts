@@ -26,6 +26,7 @@ const request: fc.Arbitrary<WireRequest> = fc
     operationCode: fc.nat(255),
     timeoutMs: fc.nat(limits.timeoutMsMax),
     isFirstAttempt: fc.constantFrom(true, undefined),
+    reason: fc.constantFrom(undefined, 'logout', 'é'.repeat(50)),
     lowestUnanswered: fc.nat(),
     ahead: fc.nat(2_000),
     body,

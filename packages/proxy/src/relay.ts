@@ -58,7 +58,7 @@ export class Relay implements RequestRoute {
     // leave the outcome unknown.
     outgoing.start(spareMs / 2, (nowMs) => {
       const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
-      const options = { timeoutMs: deadlineMs - nowMs, signal, [senderOption]: outgoing };
+      const options = { timeoutMs: deadlineMs - nowMs, signal, reason: outgoing.reason, [senderOption]: outgoing };
       if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);
       else settle(outgoing, request, upstream.request(request, options));
     });

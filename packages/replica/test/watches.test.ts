@@ -39,6 +39,7 @@ describe('watches', () => {
     watches = new Watches({
       machine: () => machine as unknown as SessionMachine,
       clock,
+      logTimeMs: () => 0,
       soon: (run) => turn.push(run),
     });
   });

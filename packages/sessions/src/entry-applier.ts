@@ -5,6 +5,7 @@ import {
   decodeBatch,
   type Failure,
   type RequestIdentity,
+  sinceVersion,
   withDecodersOf,
 } from '@holdfast/protocol';
 import type { ConfState, LogIndex, Term } from '@holdfast/raft';
@@ -78,6 +79,7 @@ export class EntryApplier {
     const decoded = commands.map((command) => this.#decode(command));
     const timeMs = Math.max(state.logTimeMs, header.timeMs);
     context.history.beginEntry(timeMs);
+    if (state.version >= sinceVersion.eventDetails) events.dropOld(timeMs);
     times.timeMs = timeMs;
     state.logTimeMs = timeMs;
     clients.forgetIdle(timeMs);
@@ -124,7 +126,7 @@ export class EntryApplier {
 
   #run(command: Command | Failure, identity: RequestIdentity | undefined, budget: EntryBudget, index: LogIndex): Reply {
     const { context, runner, clients } = this.#parts;
-    let run = (): Reply => runner.run(command, index);
+    let run = (): Reply => runner.run(command, index, identity?.actor);
     if ('type' in command && budget.defers(command, identity)) {
       if (command.type !== 'effects' || command.revision === null) return refused(deferral);
       // The leader computed these writes from an earlier state, so they would be stale if deferred. Reply `retry`, so

@@ -54,6 +54,11 @@ export class PackWriter extends ByteBuffer {
     else this.integer(value);
   }
 
+  textOrNull(text: string | null): void {
+    if (text === null) this.nothing();
+    else this.text(text);
+  }
+
   /** The string must be under 64 KiB, as IDs, users and tags are. */
   text(value: string): void {
     this.reserve(3 + 3 * value.length);

@@ -90,7 +90,7 @@ export class SessionMachine {
     const { records, userIndexes } = contents.live;
     this.#records = records;
     this.#lazyRecords = new LazyRecords(records);
-    this.#events = new EventLog(state.revision, events);
+    this.#events = new EventLog(state.revision, events, options.history?.retentionMs);
     const history = new SessionHistory(state, loaded.history, options.history, yieldTurn);
     this.history = history;
     const staging = new RestoreStaging(store.tables.system);
@@ -328,9 +328,11 @@ export class SessionMachine {
   /**
    * Returns session events in order, starting at `from`. Continuing from `next` neither repeats nor skips any. The
    * event log is bounded, and installing a snapshot resets it.
+   * @param nowMs the current log time. Events beyond their age limit are dropped first, also if no entry has done so.
    * @throws {RequestError} COMPACTED if events were dropped; it names the first available revision
    */
-  events(from: EventCursor, filter: EventFilter, bounds: EventPageBounds): EventPage {
+  events(from: EventCursor, filter: EventFilter, bounds: EventPageBounds, nowMs = 0): EventPage {
+    this.#events.dropOld(nowMs);
     return this.#events.read(from, filter, bounds, this.#state.revision);
   }
 

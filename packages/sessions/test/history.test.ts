@@ -126,7 +126,13 @@ describe('the history of ended sessions', () => {
     ];
     assert.deepEqual(await Promise.all(filters.map(count)), [3, 0, 2, 2, 1, 2]);
     const [newest] = (await read(node.machine)).items;
-    assert.equal(Object.keys(newest ?? {}).join(), 'revision,order,endedAt,cause,device,db,createdAt,lastAccessedAt');
+    const fields = 'addresses,by,cause,createdAt,db,device,endedAt,lastAccessedAt,order,reason,revision,user';
+    assert.equal(
+      Object.keys(newest ?? {})
+        .sort()
+        .join(),
+      fields,
+    );
   });
 
   it('tells apart two users with one hash', async () => {

@@ -2,7 +2,7 @@
 import { Selection } from '@holdfast/api-json';
 import { checkCommand, checkQuery, type ListFilter, limits, mistakenTime } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { audited, type WriteOptions, warnAfterResult, withClient, writeCommand, writeOptions } from '../command.ts';
+import { audited, deletingCommand, type WriteOptions, warnAfterResult, withClient, writeOptions } from '../command.ts';
 import { explainEmptyDeletion } from '../empty-deletion.ts';
 import {
   type FilterOptions,
@@ -23,7 +23,7 @@ type DeleteOptions = WriteOptions & FilterOptions;
 const furtherCondition = /^(tag|shard|expiringIn|idleFor)$|(Before|After|Size)$/;
 
 export function deleteCommand(io: Io): Command {
-  const command = writeCommand(io, 'delete')
+  const command = deletingCommand(io, 'delete')
     .description(
       `Deletes sessions by id, or those that meet all conditions, which count takes too. With --user, it logs a user out everywhere. Accepts up to ${limits.idsPerCommandMax} ids and deletes them atomically unless their data exceeds 4 MiB. Ids that do not exist are ignored.`,
     )
@@ -87,7 +87,7 @@ async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Pr
       // Sessions are deleted in batches, and a single batch needs no progress line.
       if (steps > 1) output.hint(`deleted ${deleted} so far`);
     };
-    const deleted = await new Selection(client, filter, db).delete({ onProgress });
+    const deleted = await new Selection(client, filter, db).delete({ ...writeOptions(options), onProgress });
     print(output, deleted, '');
     const otherFlags = Object.keys(options)
       .filter((name) => furtherCondition.test(name))

@@ -1,5 +1,5 @@
 /** `history --user NAME`: shows when and why a user's sessions ended. */
-import { describeCause, historyDocument } from '@holdfast/api-json';
+import { describeEnding, historyDocument } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
 import { DATABASES_MAX, type HistoryItem, limits, type UserHistory } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -48,15 +48,15 @@ function print(output: Output, user: string, { items, completeSince, cursor }: U
     output.hint(`No ended sessions are recorded for the user ${printable(JSON.stringify(user))}.`);
   else {
     const rows = items.map((item) => rowOf(output, item));
-    output.table(['ENDED', 'CAUSE', 'DEVICE', 'DB', 'CREATED', 'LAST USED'], rows);
+    output.table(['ENDED', 'CAUSE', 'DEVICE', 'DB', 'CREATED', 'LAST USED', 'ADDRESSES', 'DESCRIPTION'], rows);
   }
-  if (output.isTTY)
-    for (const cause of new Set(items.map((item) => item.cause))) output.hint(`${cause}: ${describeCause(cause)}`);
   output.hint(`The history is complete since ${output.logTime(completeSince).human}.`);
   if (cursor !== null) output.hint(`To see earlier sessions, add --cursor ${cursor}`);
 }
 
-function rowOf(output: Output, { endedAt, cause, device, db, createdAt, lastAccessedAt }: HistoryItem): Cell[] {
+function rowOf(output: Output, item: HistoryItem): Cell[] {
+  const { endedAt, cause, device, db, createdAt, lastAccessedAt, addresses } = item;
   const time = (timeMs: number | null): Cell => text(timeMs === null ? null : formatTime(timeMs + output.wallOffsetMs));
-  return [time(endedAt), text(cause), text(device), text(db), time(createdAt), time(lastAccessedAt)];
+  const details = [text(addresses.join(',') || null), text(describeEnding(item))];
+  return [time(endedAt), text(cause), text(device), text(db), time(createdAt), time(lastAccessedAt), ...details];
 }

@@ -1,6 +1,6 @@
 /** `take ID`: reads and deletes one session. */
 import type { Command } from 'commander';
-import { audited, sendWrite, type WriteOptions, writeCommand } from '../command.ts';
+import { audited, deletingCommand, sendWrite, type WriteOptions } from '../command.ts';
 import type { Io } from '../io.ts';
 import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 import { printSession, rawOption } from '../session-output.ts';
@@ -10,7 +10,7 @@ interface TakeOptions extends WriteOptions, DatabaseOptions {
 }
 
 export function takeCommand(io: Io): Command {
-  return writeCommand(io, 'take')
+  return deletingCommand(io, 'take')
     .description(
       'Atomically reads and deletes a session, and prints its data. Only one of several concurrent callers receives it.',
     )

@@ -3,7 +3,7 @@
 import { readTransaction, txnDocument } from '@holdfast/api-json';
 import { txnCommand as commandOfTxn } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { audited, sendWrite, type WriteOptions, writeCommand } from '../command.ts';
+import { audited, deletingCommand, sendWrite, type WriteOptions } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import type { Io } from '../io.ts';
 import { readValue } from '../value-input.ts';
@@ -13,7 +13,7 @@ interface TxnOptions extends WriteOptions {
 }
 
 export function txnCommand(io: Io): Command {
-  return writeCommand(io, 'txn')
+  return deletingCommand(io, 'txn')
     .description(
       `Changes several sessions atomically. Runs the operations in "then" if every
 guard holds, and those in "else" otherwise. Prints the results, and exits

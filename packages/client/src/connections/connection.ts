@@ -153,6 +153,7 @@ export class Connection {
           largeFrames: true,
           stallNotices: true,
           adviceNotices: true,
+          eventDetails: true,
           wallMs: environment.wallMs(),
         },
         signal,
@@ -256,13 +257,15 @@ export class Connection {
     if (requests[0]?.isWrite === true) this.#arrivals?.confirm(nowMs);
     // A write that fences an abandoned one must enter the log, so the node may not skip it.
     const marksAttempts = this.welcome.extensions?.firstAttempts === true && !this.identity.hasUnfencedWrite;
+    const acceptsReasons = this.welcome.extensions?.reasons === true;
     let wire: WireRequest[] = [];
     let bytes = 0;
     for (const request of requests) {
       assert(!request.settled && request.connection === undefined, 'a request is in flight once, and only while open');
       assert(request.blockers === 0, 'a request waits for the earlier writes of its sessions');
       const { operationCode, body } = request.cancellation ?? request;
-      const size = body.length + REQUEST_HEAD_BYTES;
+      const reason = acceptsReasons ? request.reason : undefined;
+      const size = body.length + REQUEST_HEAD_BYTES + (reason === undefined ? 0 : 1 + limits.reasonBytesMax);
       if (wire.length > 0 && (bytes + size > FRAME_BYTES || wire.length === limits.itemsPerFrameMax)) {
         this.#channel.send(...encodeRequestFrame(wire));
         wire = [];
@@ -290,6 +293,7 @@ export class Connection {
         lowestUnanswered: request.lowestUnanswered,
         arriveByMs: this.#arrivals?.onSend(request, nowMs),
         isFirstAttempt: marksAttempts && request.sender !== undefined && request.attempts === 1,
+        reason,
         body,
       });
     }

@@ -4,6 +4,7 @@ import {
   type ClusterStatus,
   checkCommand,
   checkEncoded,
+  completeHistoryItem,
   type DeletionReportQuery,
   decodeResponse,
   decodeStored,
@@ -291,7 +292,8 @@ export abstract class Operations {
    * @throws {RequestError} NOT_SUPPORTED from a node before release 0.10.0
    */
   async endedSessions(user: string, options: HistoryOptions = {}): Promise<UserHistory> {
-    return (await this.execute<'history'>(historyQuery(user, options), options).catch(failWithoutHistory)).history;
+    const { history } = await this.execute<'history'>(historyQuery(user, options), options).catch(failWithoutHistory);
+    return { ...history, items: history.items.map((item) => completeHistoryItem(item, user)) };
   }
 
   stats(options: RequestOptions = {}): Promise<Answers['stats']> {

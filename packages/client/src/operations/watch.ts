@@ -4,6 +4,7 @@ import {
   cursorAfter,
   decodeStored,
   type EventCursor,
+  type EventDetails,
   type EventFilter,
   type Failure,
   formatCursor,
@@ -67,6 +68,15 @@ export interface WatchEvent<T> {
   readonly metadata: SessionMetadata;
   /** The session's final data. Set only for deletions and expiries. */
   readonly data?: T;
+  /**
+   * Why the session ended, as in the history of ended sessions, or `renamed` on both events of a change of ID. Null for
+   * other events, and below state machine version 10. Later releases may add causes.
+   */
+  readonly cause: EventDetails['cause'] | null;
+  /** The name of the token that ended or renamed the session, if it is known. */
+  readonly by: string | null;
+  /** The text that the holder of that token gave, which nothing verifies. */
+  readonly reason: string | null;
 }
 
 /** The public interface of `Watch`, compatible across installed copies of this package. */
@@ -220,8 +230,9 @@ function startOf({ from, fromRevision }: WatchOptions): WatchStart | undefined {
   throw invalid(problem, 'specify only one of them');
 }
 
-function toEvent<T>({ data, ...change }: SessionEvent): WatchEvent<T> {
+function toEvent<T>({ data, details, ...change }: SessionEvent): WatchEvent<T> {
   const { type, id, revision, timeMs, metadata } = change;
-  const event = { type, id, revision, next: formatCursor(cursorAfter(change)), timeMs, metadata };
+  const { cause = null, by = null, reason = null } = details ?? {};
+  const event = { type, id, revision, next: formatCursor(cursorAfter(change)), timeMs, metadata, cause, by, reason };
   return data === null ? event : { ...event, data: decodeStored(data) as T };
 }

@@ -41,6 +41,8 @@ export class OpenRequest {
   reject: (error: unknown) => void = ignore;
   settled = false;
   signal: AbortSignal | undefined;
+  /** Why the caller sends this write. */
+  reason: string | undefined;
 
   /** Set for a write that a proxy relays: see `ArrivalDeadlines`. */
   sender: RelayedSender | undefined;

@@ -1,8 +1,10 @@
 import {
   type ClientCommand,
+  checkReason,
   decodeCommandBody,
   decodeQuery,
   definitionOfCode,
+  type EventPage,
   encodeCommandBody,
   type Failure,
   failureOf,
@@ -42,7 +44,7 @@ interface NativeRequestPorts extends SubmissionPorts {
 /** A native client numbers and retries its writes itself. */
 export interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'createdMs'> {
   readonly principal: Principal;
-  readonly extensions?: { readonly proxy?: unknown };
+  readonly extensions?: { readonly proxy?: unknown; readonly eventDetails?: unknown };
 }
 
 const paused: Failure = { code: 'NOT_READY', problem: 'this node was paused for longer than the timeout of the write' };
@@ -112,6 +114,8 @@ export class NativeRequest {
         (response) => submission.reply(number, query.type, response),
         (error) => this.#fail(failureOf(error)),
       );
+    } else if (query.type === 'watch' && this.#client.extensions?.eventDetails !== true) {
+      local.submitQuery(query, this.#timeoutMs, withoutEventDetails(submission), number);
     } else local.submitQuery(query, this.#timeoutMs, submission, number);
   }
 
@@ -119,8 +123,9 @@ export class NativeRequest {
   #receive(command: ClientCommand, queue: WriteQueue, sender: WriteSender | undefined): ReceivedWrite {
     const { audit, pauses } = this.#ports;
     const { principal, clientId, createdMs } = this.#client;
-    const { sequence, lowestUnanswered } = this.#wire;
+    const { sequence, lowestUnanswered, reason } = this.#wire;
     const { startedAtMs } = this.#submission;
+    if (reason !== undefined) checkReason(reason);
     // A native client lists a filter's matches itself, so this write is the first sign of a deletion by filter.
     if (command.type === 'delete-unchanged') audit.deletionByFilter(principal);
     // Of a proxy's commands, only SESSION.CREATE sends a transaction that stores a session with a user.
@@ -167,7 +172,7 @@ export class NativeRequest {
   /** @param translated the command to propose in place of the one that was received */
   #takeTurn(write: ReceivedWrite, translated: ProxiedCommand | undefined): void {
     const { proxies, fairQueue } = this.#ports;
-    const { number, sequence, body } = this.#wire;
+    const { number, sequence, body, reason } = this.#wire;
     const { type } = write.command;
     const command = translated ?? write.command;
     const encoded = translated === undefined ? body : encodeCommandBody(translated);
@@ -176,6 +181,7 @@ export class NativeRequest {
       this.#client.principal,
       write.identity,
       command,
+      reason,
       encoded,
       number,
       this.#ports.mayHaveUntracked,
@@ -227,6 +233,18 @@ export class NativeRequest {
   #fail(failure: Failure): void {
     this.#submission.fail(this.#wire.number, failure);
   }
+}
+
+/** Clients before release 0.11.0 refuse an event that has details. */
+function withoutEventDetails(target: ReplyTarget): ReplyTarget {
+  return {
+    sinceMs: target.sinceMs,
+    reply(number, operation, response) {
+      const { events, next } = response as EventPage;
+      target.reply(number, operation, { events: events.map(({ details: _details, ...event }) => event), next });
+    },
+    fail: (number, failure) => target.fail(number, failure),
+  };
 }
 
 /** Whether this is the `store` that a proxy sends for a plain SET. */

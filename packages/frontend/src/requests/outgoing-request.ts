@@ -47,6 +47,8 @@ export class OutgoingRequest implements WriteSender, RelayedSender {
   readonly senders: Sender[];
   /** The size with which a node queues the write. 0 for a batch of Redis commands, which has had its turn already. */
   queuedBytes = 0;
+  /** Why the caller sends this write. It has been checked. */
+  reason: string | undefined;
   /** Called once, before the caller gets the result. */
   onEnd: ((failure?: Failure) => void) | undefined;
   readonly #clock: Clock;

@@ -15,6 +15,7 @@ import { accessOf, authorize, type ClientDefinition } from '../authorization/aut
 import { scopedIdentity } from '../authorization/scoped-identity.ts';
 import { type Confinement, confinementOf, scopedCommand } from '../authorization/scoped-users.ts';
 import type { Principal } from '../principal.ts';
+import { withActor } from './actor.ts';
 import { auditedDeletionOf } from './audited-deletions.ts';
 import type { ListenerWrite } from './outgoing-request.ts';
 import type { Submission } from './submission.ts';
@@ -51,15 +52,17 @@ export function propose(sink: RequestSink, write: PreparedWrite, timeoutMs: numb
 }
 
 export function prepare(
-  { scope }: Principal,
+  principal: Principal,
   identity: RequestIdentity,
   command: ListenerWrite,
+  reason: string | undefined,
   body: Uint8Array,
   number: number,
   mayHaveUntracked: (user: string) => boolean,
 ): PreparedWrite {
+  const { scope } = principal;
   return {
-    identity: scope === undefined ? identity : scopedIdentity(scope, identity),
+    identity: withActor(scope === undefined ? identity : scopedIdentity(scope, identity), principal, command, reason),
     operationCode: operationCodes[command.type],
     body,
     number,

@@ -251,6 +251,7 @@ export class RequestService {
     command: ListenerWrite,
     timeoutMs: number,
     target: ReplyTarget,
+    reason?: string,
   ): void {
     const operations = operationsOf(command);
     const counted = (command.type === 'refresh' ? undefined : operations[0]?.type) ?? 'txn';
@@ -261,7 +262,7 @@ export class RequestService {
         admit(submission, definitionOf(operation.type) as ClientDefinition, operation);
       submission.body = encodeCommandBody(command);
       this.state.beforeWrite(submission.body);
-      const write = prepare(principal, identity, command, submission.body, 0, this.mayHaveUntracked);
+      const write = prepare(principal, identity, command, reason, submission.body, 0, this.mayHaveUntracked);
       propose(this.#member.failover, write, timeoutMs, submission);
     } catch (error) {
       submission.fail(0, failureOf(error));

@@ -4,6 +4,7 @@ import {
   type AccessLevel,
   type Answers,
   type ClientCommand,
+  checkReason,
   type DeletionReportQuery,
   encodeResponse,
   idsOf,
@@ -102,9 +103,15 @@ export class Requester extends Operations {
     absentAsUndefined: boolean,
   ): Promise<unknown> {
     const { service, principal } = this;
-    const { timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request)), requestId, signal } = options;
+    const {
+      timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request)),
+      requestId,
+      signal,
+      reason,
+    } = options;
     const response = new Promise((resolve, reject) => {
       signal?.throwIfAborted();
+      if (reason !== undefined) checkReason(reason);
       if (requestId !== undefined && !isWrite(request)) {
         throw invalid(`${request.type} is read-only and does not accept a request id`, 'omit the request id');
       }
@@ -123,6 +130,7 @@ export class Requester extends Operations {
           else reject(new RequestError(failure));
         },
       });
+      outgoing.reason = reason;
       if (isWrite(request)) outgoing.queuedBytes = this.#queuedBytes(request);
       service.route.send(outgoing, timeoutMs, repeated);
     });

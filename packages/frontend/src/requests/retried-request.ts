@@ -141,7 +141,7 @@ class RetriedRequest implements ReplyTarget {
 
   #write(request: ListenerWrite, nowMs: number): void {
     const service = this.#service;
-    const { principal } = this.#outgoing;
+    const { principal, reason } = this.#outgoing;
     const isLate = this.#outgoing.isLate(nowMs);
     if (isLate) service.noteLateWrite(nowMs);
     if (isLate || nowMs > this.#deadlineMs) {
@@ -163,7 +163,7 @@ class RetriedRequest implements ReplyTarget {
       lowestUnanswered: identity.lowestUnanswered(sequence),
     };
     this.#isSubmitting = true;
-    service.submitWrite(principal, numbered, request, leftMs, this);
+    service.submitWrite(principal, numbered, request, leftMs, this, reason);
     this.#isSubmitting = false;
   }
 

@@ -19,6 +19,8 @@ export interface Operation<P extends Parameters = Parameters, B = unknown> {
   readonly body?: Content<B>;
   /** Whether the operation accepts a request ID, so that a retried write is applied only once. Default false. */
   readonly isRepeatable?: boolean;
+  /** Whether the operation accepts a reason for the history and the events. Default false. */
+  readonly takesReason?: boolean;
   /** The response schema for each media type. */
   readonly responses: Readonly<Record<string, SchemaName | 'Bytes'>>;
   readonly run: (call: Call<P, B>) => Promise<HttpResponse>;
@@ -31,7 +33,7 @@ export interface Call<P extends Parameters, B> {
   readonly id: string;
   readonly query: Values<P>;
   readonly body: B;
-  /** Options to pass to `requester`: the timeout, and the request ID of a retried write. */
+  /** Options to pass to `requester`: the timeout, the reason, and the request ID of a retried write. */
   readonly options: RequestOptions;
   readonly request: HttpRequest;
 }

@@ -1,5 +1,5 @@
 import { formatRequestId, parseRequestId } from '@holdfast/client/internal';
-import { failureOf, invalid, limits, RequestError } from '@holdfast/protocol';
+import { checkReason, failureOf, invalid, limits, RequestError } from '@holdfast/protocol';
 import type { HttpBackend } from '../backend.ts';
 import { adviceFor } from '../exchange/advice.ts';
 import { statusFor } from '../exchange/http-response.ts';
@@ -22,14 +22,24 @@ const timeout: Parameter<number> = {
   },
 };
 
+const reasonText: Parameter<string> = {
+  schema: { ...text.schema, minLength: 1, maxLength: limits.reasonBytesMax },
+  read(given, name) {
+    const value = text.read(given, name);
+    checkReason(value);
+    return value;
+  },
+};
+
 export function routeOf(operation: Operation, backend: HttpBackend): Route {
-  const { method, path, query, body, isRepeatable = false } = operation;
+  const { method, path, query, body, isRepeatable = false, takesReason = false } = operation;
   const isOfOne = path.includes('{id}');
   const parameters: Parameters = {
     ...(isOfOne && { id: text }),
     ...query,
     timeoutMs: timeout,
     ...(isRepeatable && { requestId: text }),
+    ...(takesReason && { reason: reasonText }),
   };
   return {
     method,
@@ -37,7 +47,7 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
     access: 'members',
     description: describe(operation, parameters),
     async handle(request) {
-      const { timeoutMs, requestId, ...given } = readQuery(request.query, parameters);
+      const { timeoutMs, requestId, reason, ...given } = readQuery(request.query, parameters);
       const { id, ...others } = given;
       if (!backend.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
       const { requester } = request;
@@ -49,7 +59,11 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
         id: isOfOne ? idOf(request.parts.id, id as string | undefined) : '',
         query: isOfOne ? others : given,
         body: await body?.read(request),
-        options: { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId !== undefined && { requestId }) },
+        options: {
+          ...(timeoutMs !== undefined && { timeoutMs }),
+          ...(requestId !== undefined && { requestId }),
+          ...(reason !== undefined && { reason }),
+        },
         request,
       };
       const sentId = typeof requestId === 'string' ? parseRequestId(requestId) : undefined;

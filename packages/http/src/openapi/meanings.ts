@@ -84,6 +84,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['stale', "Reads this node's local state without contacting a quorum; faster, but may return stale data"],
   ['timeoutMs', 'Request timeout in milliseconds. Default 5000'],
   ['requestId', 'Idempotency key: a write retried with the same request id is applied only once'],
+  ['reason', 'Why the sessions are ended, for the history and the events: up to 100 bytes of printable text'],
   // Errors.
   ['error', 'Error details'],
   ['code', 'Stable error code'],

@@ -4,8 +4,12 @@ import { boolean, integer, is, listOf, object, orNull, text, time } from '../ope
 const item = object({
   endedAt: is(time, 'When the session ended'),
   cause: is(text, `Why it ended. Later releases may add to these values: ${endCauses.join(', ')}`),
-  description: is(text, 'The cause as an English phrase'),
+  by: is(orNull(text), 'Name of the token that ended it; null if none did, or if that is unknown'),
+  reason: is(orNull(text), 'The text that the holder of that token gave, which nothing verifies'),
+  description: is(text, 'The cause, the token and the reason as an English phrase'),
+  user: is(orNull(text), "The session's user; null for a restore"),
   device: is(orNull(text), "The label in the session's tag `device:LABEL`"),
+  addresses: is(listOf(text), "The addresses in the session's tags `address:IP`, the newest first"),
   db: is(orNull(integer), 'Redis database of the session; null for a restore'),
   createdAt: is(orNull(time), 'When the session was created; null for a restore'),
   lastAccessedAt: is(orNull(time), 'When the session was last used; null for a restore'),

@@ -89,6 +89,7 @@ export const manySessions: readonly Operation[] = [
     path: PATH,
     summary: 'Deletes the sessions that match all filters; use `user` alone to log a user out everywhere',
     query: filterWith(filterTime(true)),
+    takesReason: true,
     responses: { 'application/json': 'Deleted' },
     async run({ requester, query, options }) {
       if (Object.keys(query).every((name) => name === 'db') || query.prefix === '') {
@@ -107,6 +108,7 @@ export const manySessions: readonly Operation[] = [
     summary: 'Deletes up to 1,000 sessions by id; ids that do not exist are ignored',
     body: fields<{ readonly ids: readonly string[] }>(txnShapes.delete ?? {}),
     isRepeatable: true,
+    takesReason: true,
     responses: { 'application/json': 'Deleted' },
     run: async ({ requester, body: { ids }, options }) => json({ deleted: await requester.delete(ids, options) }),
   }),
@@ -117,6 +119,7 @@ export const manySessions: readonly Operation[] = [
     summary: 'Changes several sessions in one atomic transaction',
     body: transaction,
     isRepeatable: true,
+    takesReason: true,
     responses: { 'application/json': 'TxnAnswer' },
     async run({ requester, body, options }) {
       const command = txnCommand(body);

@@ -94,6 +94,7 @@ export const oneSession: readonly Operation[] = [
     summary: 'Deletes a session; succeeds even if it does not exist',
     query: { ifRevision: integer },
     isRepeatable: true,
+    takesReason: true,
     responses: { 'application/json': 'Deleted' },
     async run({ requester, id, query: { ifRevision: revision }, options }) {
       if (revision === undefined) return json({ deleted: await requester.delete(id, options) });
@@ -193,6 +194,7 @@ export const oneSession: readonly Operation[] = [
     path: `${PATH}/take`,
     summary: 'Atomically reads and deletes a session, so that only one caller receives it',
     isRepeatable: true,
+    takesReason: true,
     responses: session,
     run: async ({ requester, id, options, request }) =>
       sessionResponse(await requester.execute<'take'>({ type: 'take', id }, options), request),

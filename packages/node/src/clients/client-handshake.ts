@@ -134,6 +134,7 @@ export class ClientHandshake {
           largeFrames: true,
           identifyFrames: true,
           limitPrefixes: true,
+          reasons: true,
           ...(extensions.proxy !== undefined && {
             cancelFrames: true,
             batchedGets: true,

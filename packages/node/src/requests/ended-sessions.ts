@@ -1,4 +1,5 @@
 import {
+  completeHistoryItem,
   databaseOf,
   describeScope,
   type EventCursor,
@@ -69,7 +70,11 @@ export class EndedSessions {
       peers.map(({ member }) => queries.query(member.nodeId, { kind: 'history', json })),
     );
     // A member that is unreachable, or whose release has no history, cannot extend the complete period.
-    return responses.flatMap((response) => (response.status === 'fulfilled' ? JSON.parse(response.value.json) : []));
+    return responses.flatMap((response) => {
+      if (response.status === 'rejected') return [];
+      const history: LocalHistory = JSON.parse(response.value.json);
+      return { ...history, items: history.items.map((item) => completeHistoryItem(item, search.filter.user)) };
+    });
   }
 }
 

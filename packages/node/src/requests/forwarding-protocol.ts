@@ -1,5 +1,6 @@
 /** `/holdfast/forward/1`: requests that one member has authorized, and another submits to its replica. */
 import {
+  type Actor,
   type Answers,
   decodeFailure,
   decodeQuery,
@@ -59,6 +60,7 @@ const identity = members<RequestIdentity>({
   createdMs: integer,
   sequence: integer,
   lowestUnanswered: integer,
+  actor: parts.trailing(nested(members<Actor>({ by: text, reason: textOrNull }))),
 });
 const requestFrame = message(
   'a forwarded request',

@@ -3,14 +3,17 @@
  * the time in place.
  *
  * Head: u8 format, u8 zero, u16 state machine version, u32 proposing node, f64 its incarnation, f64 batch number, f64
- * time, u32 count. Command: u8 flags (1: identity follows), u8 code, u32 body length, [16 bytes client id, f64 its
- * creation time, f64 sequence number, f64 lowest unanswered sequence number], body.
+ * time, u32 count. Command: u8 flags (1: identity follows; 3: identity and actor follow), u8 code, u32 body length,
+ * [16 bytes client id, f64 its creation time, f64 sequence number, f64 lowest unanswered sequence number], [u8 length,
+ * token name, u8 length, reason], body.
  */
 
-import { plainBytes } from '../bytes/in-place.ts';
+import type { Actor } from '../actor.ts';
+import { plainBytes, setText, textAt } from '../bytes/in-place.ts';
+import { utf8Bytes } from '../bytes/text.ts';
 import { corrupt, type RequestError, tooLarge, unsupportedFormat } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
-import { MACHINE_VERSION_MAX } from '../machine-versions.ts';
+import { MACHINE_VERSION_MAX, sinceVersion } from '../machine-versions.ts';
 import { isCount } from './frames.ts';
 import type { BatchCommand, BatchHeader, RequestIdentity } from './wire.ts';
 
@@ -21,15 +24,28 @@ const TIME_OFFSET = 24;
 const COMMAND_HEAD_BYTES = 6;
 const IDENTITY_BYTES = 40;
 const WITH_IDENTITY = 1;
+const WITH_ACTOR = 3;
 
 /** The bytes that one command adds to a batch. A batch is closed when it reaches `limits.batchBytesMax`. */
-export function batchCommandBytes(command: BatchCommand): number {
-  return COMMAND_HEAD_BYTES + (command.identity === undefined ? 0 : IDENTITY_BYTES) + command.body.length;
+export function batchCommandBytes({ identity, body }: BatchCommand): number {
+  return COMMAND_HEAD_BYTES + (identity === undefined ? 0 : IDENTITY_BYTES + actorBytes(identity)) + body.length;
+}
+
+/** The bytes that an identity's actor takes in a batch. */
+export function actorBytes({ actor }: RequestIdentity): number {
+  if (actor === undefined) return 0;
+  // A token's name is ASCII.
+  return 2 + actor.by.length + (actor.reason === null ? 0 : utf8Bytes(actor.reason));
+}
+
+export function withoutActor(identity: RequestIdentity): RequestIdentity {
+  const { clientId, createdMs, sequence, lowestUnanswered, actor } = identity;
+  return actor === undefined ? identity : { clientId, createdMs, sequence, lowestUnanswered };
 }
 
 /**
  * Encodes a batch. `originNode` is a u32; the other numbers are safe integers.
- * @param version the state machine version that the commands need
+ * @param version the state machine version that the commands need, apart from their actors
  * @throws {RequestError} TOO_LARGE over `limits.entryBytesMax` or `limits.itemsPerFrameMax`
  */
 export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand[], version = 1): Uint8Array {
@@ -49,7 +65,8 @@ export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand
   view.setUint32(32, commands.length);
   let at = BATCH_HEAD_BYTES;
   for (const { identity, operationCode, body } of commands) {
-    view.setUint8(at, identity === undefined ? 0 : WITH_IDENTITY);
+    const actor = identity?.actor;
+    view.setUint8(at, identity === undefined ? 0 : actor === undefined ? WITH_IDENTITY : WITH_ACTOR);
     view.setUint8(at + 1, operationCode);
     view.setUint32(at + 2, body.length);
     at += COMMAND_HEAD_BYTES;
@@ -59,6 +76,10 @@ export function encodeBatch(header: BatchHeader, commands: readonly BatchCommand
       view.setFloat64(at + 24, identity.sequence);
       view.setFloat64(at + 32, identity.lowestUnanswered);
       at += IDENTITY_BYTES;
+    }
+    if (actor !== undefined) {
+      view.setUint16(2, Math.max(version, sinceVersion.actors));
+      at = writeShortText(payload, writeShortText(payload, at, actor.by), actor.reason ?? '');
     }
     payload.set(body, at);
     at += body.length;
@@ -112,12 +133,14 @@ export function decodeBatch(
     const bodyBytes = view.getUint32(at + 2);
     at += COMMAND_HEAD_BYTES;
     let identity: RequestIdentity | undefined;
-    if (flags === WITH_IDENTITY) {
+    if (flags === WITH_IDENTITY || (flags === WITH_ACTOR && view.getUint16(2) >= sinceVersion.actors)) {
       if (at + IDENTITY_BYTES > payload.length) throw damaged('it ends too early');
       // Consecutive commands of one client share one view of its ID.
       if (clientId === undefined || !matchesAt(clientId, payload, at)) clientId = payload.subarray(at, at + 16);
-      identity = readIdentity(clientId, view, at);
+      const actor = flags === WITH_ACTOR ? readActor(payload, at + IDENTITY_BYTES) : undefined;
+      identity = readIdentity(clientId, view, at, actor);
       at += IDENTITY_BYTES;
+      if (actor !== undefined) at = afterShortText(payload, afterShortText(payload, at));
     } else if (flags !== 0) {
       throw newer(`a command with flags ${flags}`);
     }
@@ -155,17 +178,37 @@ function matchesAt(expected: Uint8Array, bytes: Uint8Array, at: number): boolean
   return true;
 }
 
-function readIdentity(clientId: Uint8Array, view: DataView, at: number): RequestIdentity {
-  const identity = {
-    clientId,
-    createdMs: view.getFloat64(at + 16),
-    sequence: view.getFloat64(at + 24),
-    lowestUnanswered: view.getFloat64(at + 32),
-  };
-  if (!isCount(identity.createdMs) || !isCount(identity.sequence) || !isCount(identity.lowestUnanswered)) {
+function readIdentity(clientId: Uint8Array, view: DataView, at: number, actor: Actor | undefined): RequestIdentity {
+  const createdMs = view.getFloat64(at + 16);
+  const sequence = view.getFloat64(at + 24);
+  const lowestUnanswered = view.getFloat64(at + 32);
+  if (!isCount(createdMs) || !isCount(sequence) || !isCount(lowestUnanswered)) {
     throw damaged('a request id contains an invalid number');
   }
-  return identity;
+  return actor === undefined
+    ? { clientId, createdMs, sequence, lowestUnanswered }
+    : { clientId, createdMs, sequence, lowestUnanswered, actor };
+}
+
+/** The length fits into a byte, because a token's name and a reason are checked when a node receives them. */
+function writeShortText(payload: Uint8Array, at: number, text: string): number {
+  const end = setText(payload, at + 1, text);
+  payload[at] = end - at - 1;
+  return end;
+}
+
+function afterShortText(payload: Uint8Array, at: number): number {
+  return at + 1 + (payload[at] ?? 0);
+}
+
+function readActor(payload: Uint8Array, at: number): Actor {
+  const reasonAt = afterShortText(payload, at);
+  const end = afterShortText(payload, reasonAt);
+  if (end > payload.length) throw damaged('it ends too early');
+  const by = textAt(payload, at + 1, reasonAt);
+  const reason = textAt(payload, reasonAt + 1, end);
+  if (by === undefined || reason === undefined) throw damaged("a token's name or a reason is not UTF-8");
+  return { by, reason: reason === '' ? null : reason };
 }
 
 function damaged(problem: string): RequestError {

@@ -3,6 +3,7 @@
  * a body. Decoding copies no bodies. Encoding copies only small ones, into one buffer.
  */
 
+import { textAt } from '../bytes/in-place.ts';
 import { malformed } from '../bytes/pack.ts';
 import { pooledBytes } from '../bytes/pooled-bytes.ts';
 import { tooLarge, unsupportedFormat } from '../errors.ts';
@@ -41,6 +42,8 @@ export const REQUEST_HEAD_BYTES = 29;
 const TIMED_HEAD_BYTES = REQUEST_HEAD_BYTES + 8;
 /** Added to the timeout of a request that has `isFirstAttempt`. */
 const FIRST_ATTEMPT = 3 * 2 ** 30;
+/** Added to the body length of a request whose body is preceded by its reason: a u8 length, and the text. */
+const WITH_REASON = 2 ** 31;
 /** Bytes of a reply in a frame besides its body: number u32, status u8, body length u32. */
 export const REPLY_HEAD_BYTES = 9;
 
@@ -70,19 +73,28 @@ export function encodeRequestFrame(requests: readonly WireRequest[]): Uint8Array
   const isTimed = requests.some(({ arriveByMs }) => arriveByMs !== undefined);
   const kind = isTimed ? 'timed-requests' : 'requests';
   const headBytes = isTimed ? TIMED_HEAD_BYTES : REQUEST_HEAD_BYTES;
-  const writer = new ItemWriter(kind, requests.length, headBytes, (i) => requests[i]?.body.length ?? 0);
+  const bodies = requests.map(bodyWithReason);
+  const writer = new ItemWriter(kind, requests.length, headBytes, (i) => bodies[i]?.length ?? 0);
+  let next = 0;
   for (const request of requests) {
+    const body = bodies[next++] as Uint8Array;
     const { view, at } = writer.head();
     view.setUint32(at, request.number);
     view.setUint8(at + 4, request.operationCode);
     view.setUint32(at + 5, request.timeoutMs + (request.isFirstAttempt ? FIRST_ATTEMPT : 0));
     view.setFloat64(at + 9, request.sequence);
     view.setFloat64(at + 17, request.lowestUnanswered);
-    view.setUint32(at + 25, request.body.length);
+    view.setUint32(at + 25, body.length + (request.reason === undefined ? 0 : WITH_REASON));
     if (isTimed) view.setFloat64(at + 29, request.arriveByMs ?? Number.POSITIVE_INFINITY);
-    writer.body(request.body);
+    writer.body(body);
   }
   return writer.parts;
+}
+
+function bodyWithReason({ reason, body }: WireRequest): Uint8Array {
+  if (reason === undefined) return body;
+  const text = Buffer.from(reason);
+  return Buffer.concat([Uint8Array.of(text.length), text, body]);
 }
 
 /**
@@ -97,7 +109,9 @@ export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
   let at = FRAME_HEAD_BYTES;
   for (let left = view.getUint16(2); left > 0; left--) {
     if (at + headBytes > frame.length) throw malformed('the request frame', 'it ends too early');
-    const bodyBytes = view.getUint32(at + 25);
+    const length = view.getUint32(at + 25);
+    const hasReason = length >= WITH_REASON;
+    const bodyBytes = hasReason ? length - WITH_REASON : length;
     const bodyFrom = at + headBytes;
     if (bodyBytes > frame.length - bodyFrom) throw malformed('the request frame', 'a request is longer than the frame');
     const sequence = view.getFloat64(at + 9);
@@ -105,6 +119,10 @@ export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
     if (!isCount(sequence) || !isCount(lowestUnanswered) || lowestUnanswered > sequence) {
       throw malformed('the request frame', 'its sequence numbers are wrong');
     }
+    const reasonEnd = hasReason ? bodyFrom + 1 + (frame[bodyFrom] ?? 0) : bodyFrom;
+    if (reasonEnd > bodyFrom + bodyBytes) throw malformed('the request frame', 'a reason is longer than its request');
+    const reason = hasReason ? textAt(frame, bodyFrom + 1, reasonEnd) : undefined;
+    if (hasReason && reason === undefined) throw malformed('the request frame', 'a reason is not UTF-8');
     const timeout = view.getUint32(at + 5);
     const isFirstAttempt = timeout >= FIRST_ATTEMPT && timeout - FIRST_ATTEMPT <= limits.timeoutMsMax;
     requests.push({
@@ -115,7 +133,8 @@ export function decodeRequestFrame(frame: Uint8Array): WireRequest[] {
       lowestUnanswered,
       arriveByMs: isTimed ? view.getFloat64(at + 29) : undefined,
       isFirstAttempt: isFirstAttempt || undefined,
-      body: frame.subarray(bodyFrom, bodyFrom + bodyBytes),
+      reason,
+      body: frame.subarray(reasonEnd, bodyFrom + bodyBytes),
     });
     at = bodyFrom + bodyBytes;
   }

@@ -2,6 +2,7 @@
  * The binary envelopes of requests, between client and node and inside log entries. The client encodes a body once, as
  * msgpack, and nodes pass it on unchanged. "Log time" is the clock that timestamps log entries.
  */
+import type { Actor } from '../actor.ts';
 import type { Failure } from '../errors.ts';
 
 /** Makes a write apply once, however often it is sent (Raft thesis §6.3). */
@@ -14,6 +15,8 @@ export interface RequestIdentity {
   readonly sequence: number;
   /** The lowest sequence number that the client still waits for. Cached responses below it may be discarded. */
   readonly lowestUnanswered: number;
+  /** Set for a write that can end a session. It plays no part in recognizing a retry. Logged from version 10. */
+  readonly actor?: Actor | undefined;
 }
 
 export interface WireRequest {
@@ -30,6 +33,8 @@ export interface WireRequest {
   readonly arriveByMs?: number | undefined;
   /** No other copy of this write was sent, so a policy may skip it. Only for a node that sent `firstAttempts`. */
   readonly isFirstAttempt?: boolean | undefined;
+  /** Why the client sends this write. Only for a node that sent `reasons`. */
+  readonly reason?: string | undefined;
   readonly body: Uint8Array;
 }
 

@@ -30,6 +30,8 @@ export const limits = {
   userBytesMax: 512,
   tagsMax: 16,
   tagBytesMax: 64,
+  /** The reason that a client gives for ending sessions. */
+  reasonBytesMax: 100,
   /** The arguments of a Redis request or transaction. */
   transactionBytesMax: 16 * 1_048_576,
   /** One encoded command: a whole transaction with its overhead. */

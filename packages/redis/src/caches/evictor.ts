@@ -16,6 +16,7 @@ const IDLE_INTERVAL_SHARE = 0.01;
 const IDLE_PAUSE_FACTOR = 20;
 /** Keys are deleted in small batches, because other requests wait while a batch is applied. */
 const KEYS_PER_COMMAND = 250;
+const eviction = { reason: 'the cache is full' };
 
 export interface CacheNode {
   readonly requester: Requester;
@@ -116,10 +117,10 @@ export class Evictor {
       const sessions = items
         .slice(at, at + KEYS_PER_COMMAND)
         .map(({ id, metadata }) => ({ id, revision: metadata.revision }));
-      const { deleted, left } = await this.#node.requester.execute<'delete-unchanged'>({
-        type: 'delete-unchanged',
-        sessions,
-      });
+      const { deleted, left } = await this.#node.requester.execute<'delete-unchanged'>(
+        { type: 'delete-unchanged', sessions },
+        eviction,
+      );
       count += deleted;
       at += sessions.length - left;
     }
@@ -130,6 +131,6 @@ export class Evictor {
   async #deleteUnderPolicy({ id, metadata: { revision, ttlMs } }: ListItem): Promise<boolean> {
     const guards = [{ type: 'revision', id, revision }] as const;
     const txn = { type: 'txn', guards, thenDo: housekeepingDeletion(id, ttlMs), elseDo: [] } as const;
-    return (await this.#node.requester.execute<'txn'>(txn)).succeeded;
+    return (await this.#node.requester.execute<'txn'>(txn, eviction)).succeeded;
   }
 }

@@ -40,7 +40,7 @@ export class Reads {
       },
       firstContext,
     );
-    this.watches = new Watches({ ...environment, machine });
+    this.watches = new Watches({ ...environment, machine, logTimeMs: () => clusterClock.nowMs() });
     const notReady = () => state.notReady;
     const pacer = new ReadPacer(clock, notReady);
     const announceStall = (durationMs: number): Promise<void> => {

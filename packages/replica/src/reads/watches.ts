@@ -19,6 +19,8 @@ const pageBounds = { events: limits.eventsPerPageMax, bytes: limits.eventPageByt
 export interface WatchesPorts {
   readonly machine: () => SessionMachine;
   readonly clock: Clock;
+  /** The estimated log time, which advances also while nothing is written. */
+  readonly logTimeMs: () => number;
   readonly memory?: MemoryPressure;
   /** Runs at the end of this turn of the event loop, so that one response covers all entries applied in the turn. */
   readonly soon: (run: () => void) => void;
@@ -126,7 +128,7 @@ export class Watches {
       return true;
     }
     try {
-      const page = this.#ports.machine().events(watch.from, query.filter, pageBounds);
+      const page = this.#ports.machine().events(watch.from, query.filter, pageBounds, this.#ports.logTimeMs());
       watch.from = page.next;
       if (page.events.length === 0 && query.waitMs > 0) return false;
       target.reply(number, 'watch', page);

@@ -3,9 +3,11 @@ import {
   type Access,
   AccessRows,
   type Answers,
+  actorBytes,
   type BatchCommand,
   decodeBatch,
   decodeCommandBody,
+  type Effect,
   type Effects,
   type EffectsCommand,
   type ExecuteCommand,
@@ -18,6 +20,7 @@ import {
   operationCodes,
   refuseAmbiguousId,
   sinceVersion,
+  withoutActor,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
 import { isLive, type Overlay, type SessionMachine } from '@holdfast/sessions';
@@ -34,7 +37,7 @@ const roundMs = new Threshold('replica.roundMs', 50, [0, 5]);
 const roundBytes = new Threshold('replica.roundBytes', 4 * 1_048_576, [64, 2_048]);
 /** Once `roundBytes` is reached, only results up to this share of it are still logged. Larger ones are deferred. */
 const SMALL_SHARE = 1 / 64;
-/** The entry space reserved for each command: its header and identity, plus the `deferral` body below. */
+/** The entry space reserved for each command: its header and its identity without an actor, plus the `deferral` body below. */
 const COMMAND_OVERHEAD_BYTES = 96;
 /** How long all short scripts of a round may run before they count as bulk work. */
 const EXEMPT_MS_MAX = 8;
@@ -50,6 +53,8 @@ const deferral = encodeCommandBody({
   causes: [],
   output: new Uint8Array(0),
 });
+
+const isDeletion = ({ type }: Effect): boolean => type === 'delete';
 
 export interface RoundPorts extends Core {
   readonly clock: Clock;
@@ -195,7 +200,9 @@ export class ExecutionRound {
     const replaced: BatchCommand[] = [];
     const flushes: BatchCommand[] = [];
     let freeBytes = limits.entryBytesMax - (commands.length + 1) * COMMAND_OVERHEAD_BYTES;
-    for (const { identity, body: request } of commands) {
+    for (const { identity: given, body: request } of commands) {
+      // The actor is logged only with effects that delete a key.
+      let identity = given && withoutActor(given);
       let body = deferral;
       // Do not execute a request that was already applied: the state machine will return its cached reply.
       if (!this.#mustDefer && identity !== undefined && this.#machine.replyTo(identity) === undefined) {
@@ -226,9 +233,10 @@ export class ExecutionRound {
         const hasSpace = !roundBytes.isReachedBy(this.#sizeBytes) || encoded.length <= SMALL_SHARE * roundBytes.value;
         this.#sizeBytes += encoded.length;
         const announced = this.#flushesOf(effects);
+        const logged = given !== undefined && effects.operations.some(isDeletion) ? given : identity;
         const sizeBytes = announced.reduce(
           (sum, { body }) => sum + COMMAND_OVERHEAD_BYTES + body.length,
-          encoded.length,
+          encoded.length + actorBytes(logged),
         );
         if (hasSpace && sizeBytes <= freeBytes && !effects.isDeferred) {
           flushes.push(...announced);
@@ -236,6 +244,7 @@ export class ExecutionRound {
           this.#position += 1;
           freeBytes -= sizeBytes;
           body = encoded;
+          identity = logged;
         }
       }
       replaced.push({ identity, operationCode: operationCodes.effects, body });

@@ -12,8 +12,10 @@ import {
   operationCodes,
   type ReplyTarget,
   type RequestIdentity,
+  sinceVersion,
   timeouts,
   transferMs,
+  withoutActor,
 } from '@holdfast/protocol';
 import { deferral, FIRST_VERSION, type Reply, refuseAbove } from '@holdfast/sessions';
 import {
@@ -112,7 +114,9 @@ export class Proposals {
     target: ReplyTarget,
     number: number,
   ): void {
-    const command = { identity, operationCode, body };
+    // An actor never fails a write: until the cluster can log it, it is dropped.
+    const isDropped = identity?.actor !== undefined && this.#ports.activeVersion() < sinceVersion.actors;
+    const command = { identity: isDropped ? withoutActor(identity) : identity, operationCode, body };
     const unavailable = this.#isClosed ? stopping : this.#pending.refusal(command);
     if (unavailable !== undefined) {
       target.fail(number, unavailable);

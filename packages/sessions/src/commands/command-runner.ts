@@ -1,4 +1,5 @@
 import {
+  type Actor,
   type ClientCommand,
   type Command,
   type CommandType,
@@ -168,8 +169,9 @@ export class CommandRunner {
    * @param index the log index of the command's entry
    * @throws {RequestError} UPGRADE_REQUIRED for a switch to an unsupported version; none of the entry may be persisted
    */
-  run(command: Command | Failure, index: LogIndex): Reply {
+  run(command: Command | Failure, index: LogIndex, actor?: Actor): Reply {
     if ('code' in command) return refused(command);
+    this.#changes.beginCommand(actor);
     const { state } = this.#context;
     const reply = this.#runOrRefuse(command, index);
     trackAdmitted(this.#context, reply);

@@ -59,6 +59,8 @@ export interface Context {
   readonly isAtomic?: boolean;
   /** Set if a `delete` may be part of something other than a deletion by ID, such as a flush. */
   readonly causeOfDelete?: CauseOf | undefined;
+  /** The keys whose `store` completes a Redis RENAME. */
+  readonly renamedIds?: ReadonlySet<string>;
   /** Set in a transaction: the conditions on which its operations depend. */
   readonly guards?: readonly Guard[];
   /**

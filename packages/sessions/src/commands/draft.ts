@@ -7,7 +7,7 @@ import type { UserIndex } from '../records/user-indexes.ts';
 import type { SessionRecord } from '../types.ts';
 import type { Context } from './context.ts';
 import type { RemovalCause } from './end-causes.ts';
-import { eventDataBytes, type SessionChanges, type Step } from './session-changes.ts';
+import { eventDataBytes, type PutKind, type SessionChanges, type Step } from './session-changes.ts';
 import { writtenBytesOf } from './work-meter.ts';
 
 const noData = new Uint8Array(0);
@@ -50,14 +50,14 @@ export class Draft implements SessionChanges {
     return { ids: [...drafted], untracked };
   }
 
-  put(before: SessionRecord | undefined, after: SessionRecord, isTouch = false): SessionMetadata {
+  put(before: SessionRecord | undefined, after: SessionRecord, kind: PutKind = 'write'): SessionMetadata {
     this.#context.work.charge(writtenBytesOf(after));
-    this.#add(after.id, { before, after, isTouch, isReplaced: false });
+    this.#add(after.id, { before, after, kind, isReplaced: false });
     return metadataOf(after);
   }
 
   remove(before: SessionRecord, cause: RemovalCause): void {
-    this.#add(before.id, { before, after: undefined, isTouch: false, isReplaced: false, cause });
+    this.#add(before.id, { before, after: undefined, kind: 'write', isReplaced: false, cause });
   }
 
   policyKeepingDeleted(id: string, idHash: number): Policy | undefined {

@@ -39,7 +39,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   if (isStale) return retryExecution();
   try {
     if (context.work.isEnforced) checkReplaced(context, operations);
-    applyEffects(causes.length === 0 ? context : { ...context, causeOfDelete: causeInEffects(command) }, operations);
+    applyEffects(causes.length === 0 ? context : withCauses(context, command), operations);
   } catch (error) {
     // Other writes filled the quota after the leader executed these commands. Execute again to see which still fit.
     if (dependencies !== undefined && isRequestError(error) && error.code === 'QUOTA_EXCEEDED') return retryExecution();
@@ -49,6 +49,11 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
   recent.noteCauses(state.revision + 1, causes);
   for (const { id, cause } of causes) if (cause === 'dropped') deletions.countDrop(id, hashId(id), times.timeMs);
   return done('effects', { outcome: 'applied', output });
+}
+
+function withCauses(context: Context, command: RequestOf<'effects'>): Context {
+  const renamedIds = new Set(command.causes.flatMap(({ id, cause }) => (cause === 'rename_to' ? id : [])));
+  return { ...context, causeOfDelete: causeInEffects(command), renamedIds };
 }
 
 /**

@@ -1,12 +1,17 @@
-/** Tells the history why a command removes a session. No reply or state depends on these causes. */
-import type { Effects, EndCause, TxnOperation } from '@holdfast/protocol';
+/** Tells the history and the events why a command removes a session. No reply or state depends on these causes. */
+import type { Effects, EndCause, SessionMetadata, TxnOperation } from '@holdfast/protocol';
 import type { SessionRecord } from '../types.ts';
 
-/** `moved`: the session continues under another ID, so it has not ended. */
-export type RemovalCause = EndCause | 'moved';
+/** `renamed`: the session continues under another ID, so it has not ended. */
+export type RemovalCause = EndCause | 'renamed';
 export type CauseOf = (record: SessionRecord) => RemovalCause;
 
 export const byId: CauseOf = () => 'deleted';
+
+/** An expired session has either gone unused for its TTL, or reached its maximum lifetime. */
+export function causeOfExpiry({ createdAt, lifetimeMs, expiresAt }: SessionMetadata): EndCause {
+  return lifetimeMs !== null && expiresAt !== null && expiresAt >= createdAt + lifetimeMs ? 'lifetime' : 'expired';
+}
 
 /** A deletion by user ends one device if its prefix is a whole ID. */
 export function causeOfRevocation(prefix: string, exceptId: string | null): CauseOf {
@@ -32,7 +37,6 @@ export function causeInEffects({ operations, causes }: Pick<Effects, 'operations
   let byKey: Map<string, string> | undefined;
   let movedUsers: Set<string | null> | undefined;
   return ({ id, user }) => {
-    if (user === null) return 'deleted';
     byKey ??= new Map(causes.flatMap((each) => (each.cause === 'dropped' ? [] : [[each.id, each.cause]])));
     const cause = byKey.get(id);
     if (cause !== 'rename_from') return cause === 'flush' ? 'flushed' : 'deleted';
@@ -43,6 +47,6 @@ export function causeInEffects({ operations, causes }: Pick<Effects, 'operations
         return write.type === 'store' && byKey?.get(write.id) === 'rename_to' ? [write.user] : [];
       }),
     );
-    return movedUsers.has(user) ? 'moved' : 'deleted';
+    return movedUsers.has(user) ? 'renamed' : 'deleted';
   };
 }

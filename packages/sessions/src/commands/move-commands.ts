@@ -25,7 +25,7 @@ export function runRegenerate(context: Context, { id, newId }: RequestOf<'regene
   if (existing !== undefined && isLive(existing, timeMs)) return conflict(newId, existing.revision);
   admitCreation(context, newId, idHash, true);
   const revision = state.revision + 1;
-  changes.remove(record, 'moved');
+  changes.remove(record, 'renamed');
   const moved = plain(record);
   Object.assign(moved, allChanged(revision));
   moved.id = newId;
@@ -35,7 +35,7 @@ export function runRegenerate(context: Context, { id, newId }: RequestOf<'regene
   moved.createdRevision = revision;
   moved.revision = revision;
   for (const login of admitted) if (login.id === id) login.id = newId;
-  return done('regenerate', changes.put(existing, moved));
+  return done('regenerate', changes.put(existing, moved, 'rename'));
 }
 
 export function runTake({ changes, pages, times, work }: Context, { id }: RequestOf<'take'>): Reply {

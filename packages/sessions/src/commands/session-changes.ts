@@ -1,5 +1,5 @@
 import { Threshold } from '@holdfast/base';
-import { limits, type SessionMetadata } from '@holdfast/protocol';
+import { type Actor, type EventDetails, limits, type SessionMetadata, sinceVersion } from '@holdfast/protocol';
 import type { PageStore } from '../collections/hidden-records.ts';
 import { isStream, memberCountOf, nativeData } from '../collections/native-data.ts';
 import type { Reclaimer } from '../collections/reclaimer.ts';
@@ -16,11 +16,14 @@ import type { UserIndex, UserIndexes } from '../records/user-indexes.ts';
 import type { MissedDeletions } from '../restore/missed-deletions.ts';
 import type { Tombstones } from '../restore/tombstones.ts';
 import type { SessionRecord } from '../types.ts';
-import type { RemovalCause } from './end-causes.ts';
+import { causeOfExpiry, type RemovalCause } from './end-causes.ts';
 import type { EntryTimes } from './entry-times.ts';
 import { PARSE_BYTES, type WorkMeter, writtenBytesOf } from './work-meter.ts';
 
 export const eventDataBytes = new Threshold('sessions.eventDataBytes', limits.eventDataBytesPerCommandMax, [64, 8_192]);
+
+/** `touch`: only timestamps changed. `rename`: the session has come from another ID. */
+export type PutKind = 'write' | 'touch' | 'rename';
 
 /**
  * The sessions as a command reads and changes them. Its changes get revision `state.revision + 1`, and the runner
@@ -33,12 +36,9 @@ export interface SessionChanges {
   peek(id: string, idHash: number): SessionRecord | undefined;
   /** A user's session IDs, including expired ones, up to `limits.sessionsPerUserMax`. */
   userIndexOf(user: string): UserIndex;
-  /**
-   * @param before the result of `get` for this ID
-   * @param isTouch only timestamps changed
-   */
-  put(before: SessionRecord | undefined, after: SessionRecord, isTouch?: boolean): SessionMetadata;
-  /** @param cause for the history. It is ignored if the session has expired. */
+  /** @param before the result of `get` for this ID */
+  put(before: SessionRecord | undefined, after: SessionRecord, kind?: PutKind): SessionMetadata;
+  /** @param cause for the history and the event. It is ignored if the session has expired. */
   remove(before: SessionRecord, cause: RemovalCause): void;
   /** The policy that keeps this ID from being created, because an earlier command deleted its session. */
   policyKeepingDeleted(id: string, idHash: number): Policy | undefined;
@@ -54,13 +54,13 @@ export function revise(
   isTouch: boolean,
 ): SessionMetadata {
   const isSame = isTouch && after.lastAccessedAt === before.lastAccessedAt && after.expiresAt === before.expiresAt;
-  return isSame ? metadataOf(before) : changes.put(before, after, isTouch);
+  return isSame ? metadataOf(before) : changes.put(before, after, isTouch ? 'touch' : 'write');
 }
 
 export interface Step {
   before: SessionRecord | undefined;
   after: SessionRecord | undefined;
-  readonly isTouch: boolean;
+  readonly kind: PutKind;
   /** A later step of the command replaces `after`, which is therefore not stored and may lack its data. */
   isReplaced: boolean;
   /** Set if the step removes the session. */
@@ -88,6 +88,8 @@ export class AppliedChanges implements SessionChanges {
   readonly #ports: AppliedChangesPorts;
   readonly #records: LazyRecords;
   #hasChanged = false;
+  /** Who sent the current command, if it is known. */
+  #actor: Actor | undefined;
   /** The bytes of data in the current command's events: in total, and from collections alone. */
   #eventBytes = 0;
   #assembledBytes = 0;
@@ -95,6 +97,10 @@ export class AppliedChanges implements SessionChanges {
   constructor(ports: AppliedChangesPorts) {
     this.#ports = ports;
     this.#records = new LazyRecords(ports.records, ports.work);
+  }
+
+  beginCommand(actor: Actor | undefined): void {
+    this.#actor = actor;
   }
 
   /** Returns whether the command wrote or removed a session through this object. */
@@ -125,9 +131,9 @@ export class AppliedChanges implements SessionChanges {
     return userIndex;
   }
 
-  put(before: SessionRecord | undefined, after: SessionRecord, isTouch = false): SessionMetadata {
+  put(before: SessionRecord | undefined, after: SessionRecord, kind: PutKind = 'write'): SessionMetadata {
     this.#ports.work.charge(writtenBytesOf(after));
-    return this.#put(before, after, isTouch, false);
+    return this.#put(before, after, kind, false);
   }
 
   policyKeepingDeleted(id: string, idHash: number): Policy | undefined {
@@ -143,17 +149,12 @@ export class AppliedChanges implements SessionChanges {
   }
 
   /** Applies one buffered change of a `Draft`, which has already charged for the written bytes. */
-  applyStep({ before, after, isTouch, isReplaced, cause = 'deleted' }: Step): void {
-    if (after !== undefined) this.#put(before, after, isTouch, isReplaced);
+  applyStep({ before, after, kind, isReplaced, cause = 'deleted' }: Step): void {
+    if (after !== undefined) this.#put(before, after, kind, isReplaced);
     else if (before !== undefined) this.remove(before, cause);
   }
 
-  #put(
-    before: SessionRecord | undefined,
-    after: SessionRecord,
-    isTouch: boolean,
-    isReplaced: boolean,
-  ): SessionMetadata {
+  #put(before: SessionRecord | undefined, after: SessionRecord, kind: PutKind, isReplaced: boolean): SessionMetadata {
     const { state, events, tombstones, times } = this.#ports;
     const { timeMs } = times;
     const revision = state.revision + 1;
@@ -170,14 +171,17 @@ export class AppliedChanges implements SessionChanges {
 
     this.#ports.recent.journal?.push({ id: after.id, revision });
     const metadata = metadataOf(after);
-    if (isTouch) events.changed('touch', after.id, revision, timeMs, metadata, null);
+    const renamed = kind === 'rename' ? this.#details('renamed', this.#actor) : undefined;
+    if (kind === 'touch') events.changed('touch', after.id, revision, timeMs, metadata, null);
     else if (before !== undefined && isLive(before, timeMs)) {
-      events.changed('update', after.id, revision, timeMs, metadata, null);
-      if (before.user !== after.user) this.#ports.history.ended(before.id, metadataOf(before), 'user-removed');
+      const losesUser = before.user !== null && before.user !== after.user;
+      const details = renamed ?? (losesUser ? this.#details('user-removed', this.#actor) : undefined);
+      events.changed('update', after.id, revision, timeMs, metadata, null, details);
+      if (losesUser) this.#ports.history.ended(before.id, metadataOf(before), 'user-removed', this.#actor);
     } else {
       // This write replaces a session that has expired but was not swept yet, so emit its expire event first.
       if (before !== undefined) this.#ended(before, revision, 'expired');
-      events.changed('create', after.id, revision, timeMs, metadata, null);
+      events.changed('create', after.id, revision, timeMs, metadata, null, renamed);
     }
     return metadata;
   }
@@ -225,9 +229,18 @@ export class AppliedChanges implements SessionChanges {
     const { id } = record;
     const isDeleted = isLive(record, times.timeMs);
     const metadata = metadataOf(record);
-    events.changed(isDeleted ? 'delete' : 'expire', id, revision, times.timeMs, metadata, this.#lastData(record));
+    // A write that meets an expired session has not ended it.
+    const details = isDeleted ? this.#details(cause, this.#actor) : this.#details(causeOfExpiry(metadata), undefined);
+    const data = this.#lastData(record);
+    events.changed(isDeleted ? 'delete' : 'expire', id, revision, times.timeMs, metadata, data, details);
     if (!isDeleted) history.expired(id, metadata);
-    else if (cause !== 'moved') history.ended(id, metadata, cause);
+    else if (cause !== 'renamed') history.ended(id, metadata, cause, this.#actor);
+  }
+
+  /** Undefined below version 10, because an earlier release cannot load a stored event that has details. */
+  #details(cause: RemovalCause, actor: Actor | undefined): EventDetails | undefined {
+    if (this.#ports.state.version < sinceVersion.eventDetails) return undefined;
+    return { cause, by: actor?.by ?? null, reason: actor?.reason ?? null };
   }
 
   /**

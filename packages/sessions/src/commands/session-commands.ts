@@ -66,7 +66,8 @@ export function runStore(context: Context, command: RequestOf<'store'>, collecti
     labelsHash: keepsLabels ? live.labelsHash : hashLabels(user, tags),
     fieldsHash: fields.fieldsHash,
   };
-  return done('store', isAdmitted ? changes.put(stored, record) : metadataOf(record));
+  const kind = context.renamedIds?.has(record.id) ? 'rename' : 'write';
+  return done('store', isAdmitted ? changes.put(stored, record, kind) : metadataOf(record));
 }
 
 /**

@@ -1,6 +1,10 @@
-/** Encodes one event as `[revision, order, type, id, timeMs, [metadata…], a removed session's data or null]`. */
+/**
+ * Encodes one event as `[revision, order, type, id, timeMs, [metadata…], a removed session's data or null]`. An event
+ * with details has `[cause, by, reason]` as an eighth element.
+ */
 import {
   type EventCursor,
+  type EventDetails,
   type EventFilter,
   eventTypes,
   isInScope,
@@ -17,7 +21,8 @@ import type { PackWriter } from '../pack-writer.ts';
 
 /** Copies the event, and keeps no reference to it. */
 export function writeEvent(to: PackWriter, event: SessionEvent): void {
-  to.array(7);
+  const { details } = event;
+  to.array(details === undefined ? 7 : 8);
   to.integer(event.revision);
   to.integer(event.order);
   to.text(event.type);
@@ -26,6 +31,15 @@ export function writeEvent(to: PackWriter, event: SessionEvent): void {
   writeMetadata(to, event.metadata);
   if (event.data === null) to.nothing();
   else to.binary(event.data);
+  if (details !== undefined) writeDetails(to, details);
+}
+
+/** Must match the encoding of the protocol's `eventDetails`. */
+function writeDetails(to: PackWriter, { cause, by, reason }: EventDetails): void {
+  to.array(3);
+  to.text(cause);
+  to.textOrNull(by);
+  to.textOrNull(reason);
 }
 
 /** Must match the encoding of the protocol's `metadataPart`. */
@@ -40,21 +54,26 @@ function writeMetadata(to: PackWriter, metadata: SessionMetadata): void {
   to.integer(metadata.sizeBytes);
   to.integer(metadata.accessCount);
   to.integer(metadata.revision);
-  if (user === null) to.nothing();
-  else to.text(user);
+  to.textOrNull(user);
   to.array(tags.length);
   for (const tag of tags) to.text(tag);
 }
 
 export function readEvent(from: PackReader): SessionEvent {
-  from.array();
+  const hasDetails = from.array() > 7;
   const revision = from.integer();
   const order = from.integer();
   const type = from.text();
   const known = eventTypes.find((name) => name === type);
   if (known === undefined) throw new RequestError({ code: 'INTERNAL', problem: `unknown event type ${type}` });
   const [id, timeMs] = [from.text(), from.integer()];
-  return { revision, order, type: known, id, timeMs, metadata: readMetadata(from), data: from.binaryOrNull() };
+  const event = { revision, order, type: known, id, timeMs, metadata: readMetadata(from), data: from.binaryOrNull() };
+  return hasDetails ? { ...event, details: readDetails(from) } : event;
+}
+
+function readDetails(from: PackReader): EventDetails {
+  from.array();
+  return { cause: from.text() as EventDetails['cause'], by: from.textOrNull(), reason: from.textOrNull() };
 }
 
 function readMetadata(from: PackReader): SessionMetadata {
@@ -80,13 +99,13 @@ function readTags(from: PackReader): string[] {
   return tags;
 }
 
-/** The approximate size of an event without its ID, user, tags and data. */
+/** The approximate size of an event without its ID, user, tags, data and reason. */
 const OTHER_BYTES = 128;
 
-export function sizeOf({ id, data, metadata }: SessionEvent): number {
+export function sizeOf({ id, data, metadata, details }: SessionEvent): number {
   let sizeBytes = OTHER_BYTES + utf8Bytes(id) + (metadata.user?.length ?? 0) + (data?.length ?? 0);
   for (const tag of metadata.tags) sizeBytes += tag.length;
-  return sizeBytes;
+  return sizeBytes + (details?.reason?.length ?? 0);
 }
 
 /** The bytes that count against the event log's size limit: the data, plus ID bytes beyond `legacyLimits.idBytesMax`. */
@@ -101,7 +120,7 @@ function excessOf(idBytes: number): number {
 /** Like `dataBytesOf`, for an encoded event. */
 export function readDataBytes(from: PackReader): number {
   from.array();
-  // Skip to the data, which is the last value, and note the ID's length on the way.
+  // Skip to the data, and note the ID's length on the way.
   for (let i = 0; i < 3; i++) from.skip();
   const idBytes = from.skip();
   from.skip();
@@ -114,6 +133,12 @@ export function readDataBytes(from: PackReader): number {
 export function readCursor(from: PackReader): EventCursor {
   from.array();
   return { revision: from.integer(), order: from.integer() };
+}
+
+export function readTimeMs(from: PackReader): number {
+  from.array();
+  for (let i = 0; i < 4; i++) from.skip();
+  return from.integer();
 }
 
 /** Returns a test of encoded events against the filter. Most watchers want few events, so most are never decoded. */

@@ -4,6 +4,7 @@ import {
   decodeArray,
   type EventCursor,
   encodeArray,
+  eventDetails,
   eventTypes,
   Fields,
   metadataPart,
@@ -42,8 +43,9 @@ function decodeEvent(fields: Fields): SessionEvent {
     metadata: metadataPart.read(fields.list('metadata'), 'metadata'),
     data: fields.bytesOrNull('data'),
   };
+  const details = fields.left > 0 ? eventDetails.read(fields, 'details') : undefined;
   fields.end();
-  return event;
+  return details === undefined ? event : { ...event, details };
 }
 
 export function encodeHeads(keptFrom: readonly [EventCursor, EventCursor]): Uint8Array {

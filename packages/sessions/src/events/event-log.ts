@@ -1,6 +1,7 @@
 import { Threshold } from '@holdfast/base';
 import {
   type EventCursor,
+  type EventDetails,
   type EventFilter,
   type EventPage,
   isBefore,
@@ -17,6 +18,8 @@ import { EventRing } from './event-ring.ts';
 const keptEvents = new Threshold('sessions.keptEvents', 32_768, [8, 256]);
 /** Touches have their own ring, so that they never evict other events. */
 const keptTouches = new Threshold('sessions.keptTouches', 8_192, [2, 64]);
+/** Events are kept as long as the history of ended sessions, but at least this long, so that a watcher can resume. */
+const ageMsMin = new Threshold('sessions.eventAgeMsMin', 3_600_000, [4_000, 8_000]);
 
 /** How much one page may hold. */
 export interface EventPageBounds {
@@ -26,12 +29,14 @@ export interface EventPageBounds {
 }
 
 /**
- * A bounded history of session changes, written during apply. Installing a snapshot resets it, so the hashes that
- * compare replicas exclude it. An event's revision and order are the same on every node.
+ * A history of session changes, bounded by size and age, and written during apply. Installing a snapshot resets it, and
+ * its age limit is a node's own, so the hashes that compare replicas exclude it and no command depends on it. An event's
+ * revision and order are the same on every node.
  */
 export class EventLog {
   readonly #changes: EventRing;
   readonly #touches: EventRing;
+  readonly #retentionMs: number;
   #revision = 0;
   /** The order of the next event within `#revision`. */
   #order = 0;
@@ -39,8 +44,10 @@ export class EventLog {
   /**
    * @param revision the state's current revision
    * @param loaded the stored events; without them, the log begins after `revision`
+   * @param retentionMs that of the history of ended sessions. Default: no age limit, as for an offline command.
    */
-  constructor(revision: number, loaded: LoadedEvents | undefined) {
+  constructor(revision: number, loaded: LoadedEvents | undefined, retentionMs = Number.POSITIVE_INFINITY) {
+    this.#retentionMs = retentionMs;
     const start = cursorAfterRevision(revision);
     const [changesFrom, touchesFrom] = loaded?.keptFrom ?? [start, start];
     this.#changes = new EventRing(eventKinds.change, changesFrom, keptEvents);
@@ -56,9 +63,18 @@ export class EventLog {
     timeMs: number,
     metadata: SessionMetadata,
     data: Uint8Array | null,
+    details?: EventDetails,
   ): void {
     const ring = type === 'touch' ? this.#touches : this.#changes;
-    ring.add({ type, id, revision, order: this.#next(revision), timeMs, metadata, data });
+    ring.add({ type, id, revision, order: this.#next(revision), timeMs, metadata, data, details });
+  }
+
+  /** Drops the events that are beyond the age limit at this log time. */
+  dropOld(nowMs: number): void {
+    const isOld = (timeMs: number): boolean =>
+      nowMs - timeMs > this.#retentionMs && ageMsMin.isExceededBy(nowMs - timeMs);
+    this.#changes.dropWhile(isOld);
+    this.#touches.dropWhile(isOld);
   }
 
   /**

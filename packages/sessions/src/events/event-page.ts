@@ -1,7 +1,7 @@
 import type { EventCursor, SessionEvent } from '@holdfast/protocol';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
-import { dataBytesOf, readCursor, readDataBytes, readEvent, writeEvent } from './event-bytes.ts';
+import { dataBytesOf, readCursor, readDataBytes, readEvent, readTimeMs, writeEvent } from './event-bytes.ts';
 
 /** The limits of one page. Never lower them, because stored pages must fit when they are loaded. */
 const PAGE_EVENTS = 128;
@@ -68,6 +68,10 @@ export class EventPage {
 
   cursorAt(position: number): EventCursor {
     return readCursor(this.#at(position));
+  }
+
+  timeMsAt(position: number): number {
+    return readTimeMs(this.#at(position));
   }
 
   /** The event's charge against the byte limit of the event log. */

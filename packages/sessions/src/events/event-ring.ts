@@ -63,6 +63,12 @@ export class EventRing {
     }
   }
 
+  /** Drops the oldest events while their log time meets the condition. */
+  dropWhile(isOld: (timeMs: number) => boolean): void {
+    for (let page = this.#pages[0]; page !== undefined && isOld(page.timeMsAt(page.dropped)); page = this.#pages[0])
+      this.#dropFirst(page);
+  }
+
   /** Loads a stored page, without the events that were dropped before the restart. */
   load({ key, events }: StoredPage): void {
     const kept = events.filter((event) => !isBefore(event, this.#keptFrom));

@@ -14,6 +14,14 @@ export interface Ending extends EventCursor {
   readonly device: string | null;
   readonly createdAt: number | null;
   readonly lastAccessedAt: number | null;
+  /** Stored from state machine version 10, after the fields that release 0.10.0 reads. */
+  readonly details?: EndingDetails | undefined;
+}
+
+export interface EndingDetails {
+  readonly by: string | null;
+  readonly reason: string | null;
+  readonly addresses: readonly string[];
 }
 
 /** Each ending begins with its size (16 bits) and its user's hash (32 bits), so that a search decodes only matches. */
@@ -79,7 +87,7 @@ export class HistoryPage {
     return this.#bytes.contents;
   }
 
-  /** The size fits into 16 bits, because the limits of an ID, a user and a tag add up to under 45 KiB. */
+  /** The size fits into 16 bits, because the limits of an ID, a user, the tags and an actor add up to under 47 KiB. */
   add(ending: Ending): void {
     const to = this.#bytes;
     const start = to.extend(HEAD_BYTES);
@@ -87,11 +95,12 @@ export class HistoryPage {
     to.integer(ending.endedAt);
     to.integer(ending.order);
     to.integer(endCauses.indexOf(ending.cause));
-    writeTextOrNull(to, ending.user);
+    to.textOrNull(ending.user);
     to.text(ending.id);
-    writeTextOrNull(to, ending.device);
+    to.textOrNull(ending.device);
     to.integerOrNull(ending.createdAt);
     to.integerOrNull(ending.lastAccessedAt);
+    if (ending.details !== undefined) writeDetails(to, ending.details);
     to.view.setUint16(start, to.length - start - HEAD_BYTES);
     const userHash = ending.user === null ? EVERY_USER : hashId(ending.user);
     to.view.setInt32(start + 2, userHash);
@@ -133,7 +142,7 @@ export function endingsOf(contents: Uint8Array, user: string): Ending[] {
     const hash = view.getInt32(at + 2);
     if (hash !== userHash && hash !== EVERY_USER) continue;
     reader.open(contents, at + HEAD_BYTES);
-    const ending = readEnding(reader);
+    const ending = readEnding(reader, at + HEAD_BYTES + view.getUint16(at));
     if (ending.user === user || ending.user === null) endings.push(ending);
   }
   return endings;
@@ -169,12 +178,20 @@ function bitOf(userHash: number): number {
   return 1 << (userHash & 7);
 }
 
-function writeTextOrNull(to: PackWriter, text: string | null): void {
-  if (text === null) to.nothing();
-  else to.text(text);
+function writeDetails(to: PackWriter, { by, reason, addresses }: EndingDetails): void {
+  to.textOrNull(by);
+  to.textOrNull(reason);
+  to.array(addresses.length);
+  for (const address of addresses) to.text(address);
 }
 
-function readEnding(from: PackReader): Ending {
+function readDetails(from: PackReader): EndingDetails {
+  const [by, reason] = [from.textOrNull(), from.textOrNull()];
+  return { by, reason, addresses: Array.from({ length: from.array() }, () => from.text()) };
+}
+
+/** @param end the offset at which the ending ends */
+function readEnding(from: PackReader, end: number): Ending {
   // The properties must be in the order of `add`.
   return {
     revision: from.integer(),
@@ -187,5 +204,6 @@ function readEnding(from: PackReader): Ending {
     device: from.textOrNull(),
     createdAt: from.integerOrNull(),
     lastAccessedAt: from.integerOrNull(),
+    details: from.at < end ? readDetails(from) : undefined,
   };
 }

@@ -61,8 +61,9 @@ function matches({ filter, before, endedAtMin }: HistorySearch, ending: Ending):
   return keyPrefix === '' || isInScope({ prefix: keyPrefix, db: databaseOf(id) }, id);
 }
 
-function itemOf({ revision, order, endedAt, cause, device, user, id, createdAt, lastAccessedAt }: Ending): FoundItem {
+function itemOf({ id, details, ...ending }: Ending): FoundItem {
   const db = databaseOf(id);
-  const isKnown = user !== null && !Number.isNaN(db);
-  return { revision, order, endedAt, cause, device, db: isKnown ? db : null, createdAt, lastAccessedAt };
+  const isKnown = ending.user !== null && !Number.isNaN(db);
+  const { by = null, reason = null, addresses = [] } = details ?? {};
+  return { ...ending, by, reason, addresses, db: isKnown ? db : null };
 }

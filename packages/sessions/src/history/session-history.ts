@@ -1,5 +1,14 @@
-import { deviceIn, type EndCause, isBefore, type SessionMetadata } from '@holdfast/protocol';
+import {
+  type Actor,
+  addressesIn,
+  deviceIn,
+  type EndCause,
+  isBefore,
+  type SessionMetadata,
+  sinceVersion,
+} from '@holdfast/protocol';
 import type { EngineWrite } from '@holdfast/storage';
+import { causeOfExpiry } from '../commands/end-causes.ts';
 import { historyHeadKey, historyKey } from '../engine/keys.ts';
 import type { MachineState } from '../machine-state.ts';
 import { batchOf, type CopyBatch, type CopyRequest, firstRequest, missingPages, nextRequest } from './history-copy.ts';
@@ -26,7 +35,7 @@ export interface LocalHistory extends Period {
 export class SessionHistory {
   readonly limits: HistoryLimits;
   readonly isEnabled: boolean;
-  readonly #state: Pick<MachineState, 'revision' | 'logTimeMs'>;
+  readonly #state: Pick<MachineState, 'revision' | 'logTimeMs' | 'version'>;
   readonly #yieldTurn: () => Promise<void>;
   /** Oldest first. No two have an ending in common. */
   readonly #pages: HistoryPage[];
@@ -45,7 +54,7 @@ export class SessionHistory {
 
   /** @param limits default: those of the stored history, so that an offline command neither cuts nor starts one */
   constructor(
-    state: Pick<MachineState, 'revision' | 'logTimeMs'>,
+    state: Pick<MachineState, 'revision' | 'logTimeMs' | 'version'>,
     stored: StoredHistory,
     limits: HistoryLimits | undefined,
     yieldTurn: () => Promise<void>,
@@ -111,23 +120,26 @@ export class SessionHistory {
   }
 
   /** Records that the running command has ended a session, unless it has no user. */
-  ended(id: string, metadata: SessionMetadata, cause: EndCause): void {
-    const { user, createdAt, lastAccessedAt } = metadata;
-    if (user === null || !this.isEnabled) return;
-    const revision = this.#state.revision + 1;
-    const order = this.#next(revision);
-    const endedAt = this.#state.logTimeMs;
-    this.#add({ revision, order, endedAt, cause, user, id, device: deviceOf(metadata), createdAt, lastAccessedAt });
+  ended(id: string, metadata: SessionMetadata, cause: EndCause, actor?: Actor): void {
+    this.#record(id, metadata, this.#state.logTimeMs, cause, actor);
   }
 
   /** Records that the running command has removed an expired session, which ended at its expiry time. */
   expired(id: string, metadata: SessionMetadata): void {
-    const { user, createdAt, lastAccessedAt, lifetimeMs, expiresAt: endedAt } = metadata;
-    if (user === null || endedAt === null || !this.isEnabled) return;
+    if (metadata.expiresAt !== null) this.#record(id, metadata, metadata.expiresAt, causeOfExpiry(metadata), undefined);
+  }
+
+  #record(id: string, metadata: SessionMetadata, endedAt: number, cause: EndCause, actor: Actor | undefined): void {
+    const { user, tags, createdAt, lastAccessedAt } = metadata;
+    if (user === null || !this.isEnabled) return;
     const revision = this.#state.revision + 1;
     const order = this.#next(revision);
-    const cause = lifetimeMs !== null && endedAt >= createdAt + lifetimeMs ? 'lifetime' : 'expired';
-    this.#add({ revision, order, endedAt, cause, user, id, device: deviceOf(metadata), createdAt, lastAccessedAt });
+    const device = deviceIn(tags) ?? null;
+    const details =
+      this.#state.version < sinceVersion.actors
+        ? undefined
+        : { by: actor?.by ?? null, reason: actor?.reason ?? null, addresses: addressesIn(tags) };
+    this.#add({ revision, order, endedAt, cause, user, id, device, createdAt, lastAccessedAt, details });
   }
 
   /** Records a restore once for all users, because it does not visit the sessions that it removes. */
@@ -246,8 +258,4 @@ export class SessionHistory {
     this.#sizeBytes -= page.sizeBytes + PAGE_OVERHEAD_BYTES;
     this.#periods.drop(page);
   }
-}
-
-function deviceOf({ tags }: SessionMetadata): string | null {
-  return deviceIn(tags) ?? null;
 }

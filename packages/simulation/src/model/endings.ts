@@ -1,5 +1,13 @@
 /** Which endings the history of ended sessions must and may contain. */
-import type { EffectsCommand, EndCause, HistoryItem, RequestOf, TxnOperation } from '@holdfast/protocol';
+import {
+  type Actor,
+  type EffectsCommand,
+  type EndCause,
+  type HistoryItem,
+  type RequestOf,
+  sinceVersion,
+  type TxnOperation,
+} from '@holdfast/protocol';
 import { idOf, keyOf } from '@holdfast/redis/values';
 import type { History, Session } from './history.ts';
 
@@ -11,11 +19,10 @@ export interface Ended {
   readonly cause: EndCause;
 }
 
-export interface Ending extends Omit<HistoryItem, 'lastAccessedAt'> {
-  /** Null for a restore, which concerns every user. */
-  readonly user: string | null;
-}
+/** The user is null for a restore, which concerns every user. */
+export type Ending = Omit<HistoryItem, 'lastAccessedAt'>;
 
+const noDetails = { by: null, reason: null, addresses: [] } as const;
 const databases = Array.from({ length: 16 }, (_, db) => db);
 
 export class Endings {
@@ -27,17 +34,29 @@ export class Endings {
     this.#history = history;
   }
 
-  add(ended: readonly Ended[]): void {
+  add(ended: readonly Ended[], actor: Actor | undefined): void {
     for (const { id, session, cause } of ended) {
       if (session.user === null) continue;
-      const { timeMs } = this.#history.at();
-      this.#endings.push(cause === 'expired' ? expiryOf(id, session) : endingOf(id, session, cause, timeMs));
+      const { timeMs, version } = this.#history.at();
+      const addresses =
+        version < sinceVersion.actors ? [] : session.tags.flatMap((tag) => /^address:(.*)/s.exec(tag)?.[1] ?? []);
+      this.#endings.push(
+        cause === 'expired' ? expiryOf(id, session) : { ...endingOf(id, session, cause, timeMs), ...actor, addresses },
+      );
     }
   }
 
   addRestore(endedAt: number): void {
     this.#restoredAtMs = endedAt;
-    this.#endings.push({ user: null, endedAt, cause: 'restore', device: null, db: null, createdAt: null });
+    this.#endings.push({
+      ...noDetails,
+      user: null,
+      endedAt,
+      cause: 'restore',
+      device: null,
+      db: null,
+      createdAt: null,
+    });
   }
 
   /** All endings so far. Expiries follow from the sessions' past versions. */
@@ -88,7 +107,15 @@ export function causeInEffects(
 
 function endingOf(id: string, { user, tags, createdAt }: Session, cause: EndCause, endedAt: number): Ending {
   const device = tags.flatMap((tag) => /^device:(.*)/s.exec(tag)?.[1] ?? [])[0] ?? null;
-  return { user, endedAt, cause, device, db: databases.find((db) => keyOf(db, id) !== undefined) ?? null, createdAt };
+  return {
+    ...noDetails,
+    user,
+    endedAt,
+    cause,
+    device,
+    db: databases.find((db) => keyOf(db, id) !== undefined) ?? null,
+    createdAt,
+  };
 }
 
 function expiryOf(id: string, session: Session): Ending {

@@ -435,13 +435,13 @@ export class Model {
 
   #commit(
     { changes, events, deletions, dropped, ended }: Write,
-    { revision }: Step,
+    { revision, identity }: Step,
     named: readonly string[] = [],
     byUser: readonly Deletion[] = [],
   ): Position {
     this.#history.add({ ...this.#history.at(), policies: this.policies.afterDrops(dropped) }, changes, deletions);
     this.policies.noteDeletions(deletions, revision);
-    this.endings.add(ended);
+    this.endings.add(ended, identity?.actor);
     this.oracle.written(named, changes, byUser);
     for (const event of events) this.events.push({ ...event, revision });
     return this.#history.position;

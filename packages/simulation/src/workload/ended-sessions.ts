@@ -70,12 +70,15 @@ async function readAll({ scheduler }: World, machine: Machine, user: string, lim
   return { items, completeSince };
 }
 
-type Compared = Omit<Ending, 'user'>;
-
-/** The first ending that is more frequent in `some` than in `all`. */
-function firstSurplus(some: readonly Compared[], all: readonly Compared[]): string | undefined {
-  const nameOf = ({ endedAt, cause, device, db, createdAt }: Compared): string =>
-    JSON.stringify({ endedAt, cause, device, db, createdAt });
+/**
+ * The first ending that is more frequent in `some` than in `all`. The addresses of an expiry are left out, because they
+ * depend on the version at which a sweep found it.
+ */
+function firstSurplus(some: readonly Ending[], all: readonly Ending[]): string | undefined {
+  const nameOf = ({ endedAt, cause, by, reason, user, device, addresses, db, createdAt }: Ending): string => {
+    const isExpiry = cause === 'expired' || cause === 'lifetime';
+    return JSON.stringify({ endedAt, cause, by, reason, user, device, db, createdAt, ...(!isExpiry && { addresses }) });
+  };
   const left = new Map<string, number>();
   for (const name of all.map(nameOf)) left.set(name, (left.get(name) ?? 0) + 1);
   return some.map(nameOf).find((name) => (left.set(name, (left.get(name) ?? 0) - 1).get(name) ?? 0) < 0);

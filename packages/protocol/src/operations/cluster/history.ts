@@ -42,12 +42,28 @@ export type EndCause = (typeof endCauses)[number];
 export interface HistoryItem {
   readonly endedAt: number;
   readonly cause: EndCause;
+  /**
+   * The name of the token that ended the session, or `root` or `local`. Null for an expiry, a quota's eviction, a plain
+   * overwrite and a restore, and for endings below state machine version 10.
+   */
+  readonly by: string | null;
+  /** The text that the holder of that token gave, which nothing verifies. */
+  readonly reason: string | null;
+  readonly user: string | null;
   /** The label in the session's tag `device:LABEL`. */
   readonly device: string | null;
+  /** The session's last addresses, from its tags `address:IP`, the newest first. Empty below state machine version 10. */
+  readonly addresses: readonly string[];
   /** The Redis database. */
   readonly db: number | null;
   readonly createdAt: number | null;
   readonly lastAccessedAt: number | null;
+}
+
+/** Adds the fields that an item from a node of release 0.10.0 lacks. @param user the user that was asked for */
+export function completeHistoryItem<Item extends HistoryItem>(item: Item, user: string): Item {
+  if (item.addresses !== undefined) return item;
+  return { ...item, by: null, reason: null, user: item.cause === 'restore' ? null : user, addresses: [] };
 }
 
 /** One page of a user's ended sessions. It holds neither their IDs nor their data. */

@@ -4,6 +4,7 @@ import {
   flag,
   integer,
   members,
+  nested,
   nestedOrNull,
   optional,
   type Part,
@@ -12,15 +13,27 @@ import {
   rows,
   text,
   textOrNull,
+  trailing,
 } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
 import { checkCount, checkId, checkPrefix, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
+import type { EndCause } from '../cluster/history.ts';
 import { query } from '../definition.ts';
 import type { EventCursor } from '../shared/event-cursor.ts';
 import { metadata, type SessionMetadata } from '../shared/session.ts';
 
 export const eventTypes = ['create', 'update', 'delete', 'expire', 'touch'] as const;
+
+/** Why a session ended or changed its ID, and who caused that. */
+export interface EventDetails {
+  /** As in the history of ended sessions, or `renamed` on both events of a change of ID. Later releases may add causes. */
+  readonly cause: EndCause | 'renamed';
+  /** The name of the token that sent the write. Null for an expiry, a quota's eviction and a plain overwrite. */
+  readonly by: string | null;
+  /** The text that the write's sender gave, which nothing verifies. */
+  readonly reason: string | null;
+}
 
 /** A change to a session, with its position in the event stream. */
 export interface SessionEvent extends EventCursor {
@@ -32,6 +45,8 @@ export interface SessionEvent extends EventCursor {
   readonly metadata: SessionMetadata;
   /** The session's final data, for deletions and expiries. Null for Redis streams, or beyond a per-command size limit. */
   readonly data: Uint8Array | null;
+  /** Absent if no session ended or changed its ID, and below state machine version 10. */
+  readonly details?: EventDetails | undefined;
 }
 /** All conditions must hold. */
 export interface EventFilter {
@@ -65,7 +80,10 @@ const filter: Part<EventFilter> = members<EventFilter>({
   user: optional(textOrNull),
   touches: flag,
 });
-const event: Part<SessionEvent> = members({
+export const eventDetails: Part<EventDetails> = nested(
+  members<EventDetails>({ cause: text as Part<EventDetails['cause']>, by: textOrNull, reason: textOrNull }),
+);
+const event: Part<SessionEvent> = members<SessionEvent>({
   type: choice(...eventTypes),
   id: text,
   revision: integer,
@@ -73,6 +91,8 @@ const event: Part<SessionEvent> = members({
   timeMs: integer,
   data: bytesOrNull,
   metadata,
+  // A node sends this only to clients that have announced `eventDetails`, because earlier ones refuse it.
+  details: trailing(eventDetails),
 });
 
 export const watch = query({
