@@ -2,64 +2,79 @@
 import { clusterCommand } from '../../../packages/cli/src/command.ts';
 import { commandTable } from '../../../packages/cli/src/command-table.ts';
 import { FakeIo } from '../../../packages/cli/test/fake-io.ts';
-import { escapeText, generatedNotice, table } from './markdown.ts';
+import { escapeText, generatedNotice } from './markdown.ts';
 
 type Command = ReturnType<typeof clusterCommand>;
-type Row = readonly [term: string, description: string];
+
+/** Flags that several commands share. The page describes them once, and a command that has them all links to them. */
+interface Group {
+  readonly heading: string;
+  readonly items: readonly string[];
+}
 
 export async function flagsPage(): Promise<string> {
-  const common = optionRows(clusterCommand(new FakeIo(), 'any'));
-  const sections: string[] = [];
-  for (const { name, load } of commandTable) sections.push(...sectionsOf(name, await load(new FakeIo()), common));
+  const commands = new Map<string, Command>();
+  for (const { name, load } of commandTable) commands.set(name, await load(new FakeIo()));
+  const common = optionItems(clusterCommand(new FakeIo(), 'any'));
+  const sharedBy = (...names: string[]): string[] =>
+    names
+      .map((name) => optionItems(commands.get(name) as Command))
+      .reduce((shared, items) => shared.filter((item) => items.includes(item)))
+      .filter((item) => !common.includes(item));
+  const groups: Group[] = [
+    { heading: 'Common flags', items: common },
+    { heading: 'Write flags', items: sharedBy('store', 'touch') },
+    { heading: 'Conditions', items: sharedBy('delete', 'list', 'count') },
+  ];
+  const sections = [
+    ...groups.map(({ heading, items }) => `## ${heading}\n\n${items.join('\n')}`),
+    ...[...commands].flatMap(([name, command]) => sectionsOf(name, command, groups)),
+  ];
   return `# Commands and flags
 
 ${generatedNotice}
 
-This page lists every command with its arguments and flags. [Command line](command-line.md) explains input and output, and
-[start options](../operating/start-options.md) gives further rules for the settings of a node.
-\`holdfast COMMAND --help\` adds examples and notes.
-
-## Common flags
-
-Every command accepts \`--help\` and \`--version\`. Many share these flags:
-
-${table(['flag', 'description'], common)}
+Every command accepts \`--version\`, and \`--help\`, which adds examples. [Command line](command-line.md) explains input and output.
 
 ${sections.join('\n\n')}
 `;
 }
 
 /** Returns the section of the command, followed by those of its subcommands. */
-function sectionsOf(path: string, command: Command, common: readonly Row[]): string[] {
+function sectionsOf(path: string, command: Command, groups: readonly Group[]): string[] {
   const help = command.createHelp();
-  const isCommon = (row: Row): boolean => common.some((other) => other.join() === row.join());
-  const options = optionRows(command);
-  const shared = options.filter(isCommon).map(([term]) => term);
-  const rows = [
-    ...help.visibleArguments(command).map((argument) => rowOf(argument.name(), help.argumentDescription(argument))),
-    ...options.filter((row) => !isCommon(row)),
+  const options = optionItems(command);
+  const own = groups.filter(({ items }) => items.every((item) => options.includes(item)));
+  const items = [
+    ...help.visibleArguments(command).map((argument) => itemOf(usageOf(argument), help.argumentDescription(argument))),
+    ...options.filter((item) => !own.some((group) => group.items.includes(item))),
   ];
+  const links = own.map(({ heading }) => `[${heading}](#${heading.toLowerCase().replace(' ', '-')})`);
+  if (links.length > 0) items.push(`- ${links.join(', ')}`);
   const [prose = '', indented] = command.description().split(/\n\n( {2}.*)/s);
   const paragraphs = [
     `## ${path}`,
-    `\`\`\`text\nholdfast ${path} ${command.usage()}\n\`\`\``,
     escapeText(prose).replace(/(?=.{131})(.{1,130}) (?=[A-Za-z])/g, '$1\n'),
     indented === undefined ? '' : `\`\`\`text\n${indented.replace(/^ {2}/gm, '')}\n\`\`\``,
-    rows.length > 0 ? table(['argument or flag', 'description'], rows) : '',
-    shared.length > 0 ? `[Common flags](#common-flags): ${shared.join(', ')}.` : '',
+    items.join('\n'),
   ];
   return [
     paragraphs.filter((text) => text !== '').join('\n\n'),
-    ...command.commands.flatMap((subcommand) => sectionsOf(`${path} ${subcommand.name()}`, subcommand, common)),
+    ...command.commands.flatMap((subcommand) => sectionsOf(`${path} ${subcommand.name()}`, subcommand, groups)),
   ];
 }
 
-function optionRows(command: Command): Row[] {
-  const help = command.createHelp();
-  const options = command.options.filter(({ hidden }) => !hidden);
-  return options.map((option) => rowOf(option.flags, help.optionDescription(option)));
+function usageOf(argument: Command['registeredArguments'][number]): string {
+  const name = argument.name() + (argument.variadic ? '...' : '');
+  return argument.required ? `<${name}>` : `[${name}]`;
 }
 
-function rowOf(term: string, description: string): Row {
-  return [`\`${term}\``, escapeText(description.replace('see below', 'see `--help`'))];
+function optionItems(command: Command): string[] {
+  const help = command.createHelp();
+  const options = command.options.filter(({ hidden }) => !hidden);
+  return options.map((option) => itemOf(option.flags, help.optionDescription(option)));
+}
+
+function itemOf(term: string, description: string): string {
+  return `- \`${term}\`: ${escapeText(description.replace('see below', 'see `--help`'))}`;
 }
