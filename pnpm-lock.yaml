@@ -218,6 +218,24 @@ importers:
         specifier: 1.66.1
         version: 1.66.1
 
+  examples/first-login:
+    dependencies:
+      '@holdfast/express-logins':
+        specifier: workspace:*
+        version: link:../../packages/adapters/express-logins
+      connect-redis:
+        specifier: 11.0.0
+        version: 11.0.0(express-session@1.19.0(supports-color@10.2.2))(redis@6.4.0(@opentelemetry/api@1.10.0))
+      express:
+        specifier: 5.3.0
+        version: 5.3.0(supports-color@10.2.2)
+      express-session:
+        specifier: 1.19.0
+        version: 1.19.0(supports-color@10.2.2)
+      redis:
+        specifier: 6.4.0
+        version: 6.4.0(@opentelemetry/api@1.10.0)
+
   packages/adapters/better-auth:
     dependencies:
       '@holdfast/key-store':
