@@ -14,7 +14,8 @@ export default class ClosingLine extends mocha.reporters.Spec {
   constructor(runner, options) {
     super(runner, options);
     const add = ({ file, duration = 0 }) => {
-      this.#fileMs[file] = (this.#fileMs[file] ?? 0) + duration;
+      // The hooks of the whole run belong to no file.
+      if (file !== undefined) this.#fileMs[file] = (this.#fileMs[file] ?? 0) + duration;
     };
     runner.on('test end', add).on('hook end', add);
     runner.on('pending', (test) => this.#skipped.push(test.fullTitle()));

@@ -53,7 +53,12 @@ const SMOKE_LANES = 2;
 const SLOWEST_FILES = 20;
 const FAILURE_CHARACTERS = 1_500;
 
-const asked = process.argv.slice(2).filter((word) => word !== '--unit' && word !== '--long');
+const given = process.argv.slice(2).filter((word) => word !== '--unit' && word !== '--long');
+/** The packages in other languages have no test files for mocha. One file runs their linters, tests and conformance cases. */
+const integrations = selectionOf(given).paths.filter(
+  (path) => /^(\.\/)?integrations(\/|$)/.test(path) && existsSync(join(root, path)),
+);
+const asked = given.map((word) => (integrations.includes(word) ? 'e2e/test/logins.test.ts' : word));
 const { paths, isSearch } = selectionOf(asked);
 const isSelection = paths.length > 0 || isSearch;
 const results = [];
@@ -74,6 +79,7 @@ async function run({ name, program = 'mocha', args, niceness = 0, lane, route = 
   const env = {
     ...process.env,
     HOLDFAST_TEST_COUNTS: countsPath,
+    HOLDFAST_TEST_INTEGRATIONS: integrations.map((path) => relative(root, resolve(root, path))).join(),
     HOLDFAST_TEST_LANE: lane,
     HOLDFAST_TEST_PORT_RANGE: portRange,
     HOLDFAST_TEST_ROUTE: route,

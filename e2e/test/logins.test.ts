@@ -10,6 +10,12 @@ import { editedFiles, inClone } from '../src/logins/workspace.ts';
 
 const ROUNDS = 4;
 
+/** `npm test -- integrations/FOLDER` selects the packages in that folder, or the package that contains it. */
+function isSelected(source: string): boolean {
+  const folders = process.env.HOLDFAST_TEST_INTEGRATIONS;
+  return !folders || folders.split(',').some((folder) => source.startsWith(folder) || folder.startsWith(source));
+}
+
 describe('the packages for logins', function () {
   // The first run installs toolchains.
   this.timeout(1_200_000);
@@ -18,6 +24,7 @@ describe('the packages for logins', function () {
 
   const linters = new Set<unknown>([undefined]);
   for (const [name, framework] of Object.entries(frameworks)) {
+    if (!isSelected(framework.source)) continue;
     const install = async (context: Mocha.Context): Promise<void> => {
       if (process.platform !== 'linux') skip(context, 'the proxies need further loopback addresses');
       const reason = await framework.install?.();

@@ -56,6 +56,13 @@ describe('the test runner', () => {
     assert.deepEqual([code, message], [1, 'error: "packages/tabels" is neither a test file nor a folder with tests']);
   });
 
+  it('npm test selects a package for logins by its folder', async () => {
+    const words = [process.execPath, commands['npm test'], 'integrations/rails', '--dry-run'];
+    const { stdout } = await runProgram(words, { cwd: root });
+    assert.match(stdout, /Rails.* passes the conformance test/);
+    assert.doesNotMatch(stdout, /Django/);
+  });
+
   it('npm test counts a run that aborts as a failure', async () => {
     const script = join(clone, 'aborts.cjs');
     await writeFile(script, "process.kill(process.pid, 'SIGABRT');");
