@@ -32,7 +32,7 @@ const exposedAs: Record<string, { readonly method: string; readonly command: str
   'load-members': { method: 'execute', command: 'import' },
 };
 /** Writes that users reach only through a Redis command. */
-const redisCommands: Record<string, string> = { 'revoke-keys': 'session.deluser' };
+const redisCommands: Record<string, string> = { 'revoke-keys': 'session.deluser', 'set-tags': 'session.check' };
 const nativeWrites = sessionWrites.filter((type) => !(type in redisCommands));
 
 describe('every operation', () => {

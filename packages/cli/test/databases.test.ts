@@ -44,6 +44,25 @@ describe('session commands in Redis databases', () => {
     assert.deepEqual(items.map(({ loginState }) => loginState).sort(), ['machine', 'pending', undefined, undefined]);
   });
 
+  it("show a login's addresses in a list", async () => {
+    const key = `login:d${'0'.repeat(31)}`;
+    await connections[0].call(
+      'SESSION.CREATE',
+      key,
+      'ann',
+      '{}',
+      'PX',
+      60_000,
+      'DEVICE',
+      'Phone',
+      'ADDRESS',
+      '192.0.2.1',
+    );
+    await connections[0].call('SESSION.CHECK', key, 'ann', 'ADDRESS', '2001:db8::2');
+    await until('both are listed', async () => (await json('list --user ann')).items[0].addresses.length === 2);
+    assert.match(await out('list --user ann'), /\sdevice:Phone\s.*\s2001:db8::2,192\.0\.2\.1$/);
+  });
+
   for (const [db, other] of [
     [0, 5],
     [5, 0],

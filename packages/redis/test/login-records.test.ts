@@ -85,7 +85,7 @@ describe('the commands on login records', () => {
     );
     assert.equal((await metadata('a')).expiresAt, created.expiresAt);
     await withThresholds({ 'redis.loginSlideMs': 1 }, () => check('a'));
-    assert.ok(Number((await metadata('a')).expiresAt) > Number(created.expiresAt));
+    await until('the expiry moves', async () => Number((await metadata('a')).expiresAt) > Number(created.expiresAt));
 
     await check('a', 'PX', 20_000);
     const shortened = await metadata('a');

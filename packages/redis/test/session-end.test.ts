@@ -21,11 +21,24 @@ describe('SESSION.END', () => {
     assert.deepEqual(replies, ['OK', 'OK', 1, 1, 0, 0, null, 'OK', 1]);
   });
 
-  it('fails for no reason, and nor does SESSION.DELUSER', async () => {
-    for (const reason of ['', '\0\n', 'é'.repeat(5_000), Buffer.of(0xff, 0xfe)]) {
-      await Promise.all([create('c', 'bob'), create('d', 'bob')]);
+  it('gives the history its reason, cut and cleaned, as SESSION.DELUSER does', async () => {
+    const reasons = [
+      ['logout', 'logout'],
+      ['', null],
+      ['\0\n', null],
+      ['é'.repeat(5_000), 'é'.repeat(50)],
+      [Buffer.of(0x61, 0xff), 'a\ufffd'],
+    ] as const;
+    for (const [at, [reason, stored]] of reasons.entries()) {
+      const user = `bob ${at}`;
+      await Promise.all([create('c', user), create('d', user)]);
       assert.equal(await redis.call('SESSION.END', 'c', 'REASON', reason), 1);
-      assert.equal(await redis.call('SESSION.DELUSER', 'bob', 'REASON', reason), 1);
+      assert.equal(await redis.call('SESSION.DELUSER', user, 'REASON', reason), 1);
+      const { items } = await server.node.client().endedSessions(user);
+      assert.deepEqual(
+        items.map((item) => item.reason),
+        [stored, stored],
+      );
     }
   });
 

@@ -60,7 +60,7 @@ describe('random commands with boundary inputs', () => {
     }
     const expected = 'store touch persist delete patch regenerate increment save take txn load-members revoke-sessions';
     const ofPolicies = 'set-policy remove-policy set-user revoke-keys';
-    const missing = `${expected} ${ofPolicies} TOO_LARGE OVERLOADED VALIDATION`
+    const missing = `${expected} ${ofPolicies} set-tags TOO_LARGE OVERLOADED VALIDATION`
       .split(' ')
       .filter((each) => !outcomes.has(each));
     assert.deepEqual(missing, []);

@@ -119,6 +119,10 @@ export class BoundaryCommands {
       const { user, userLimit } = this.#labels();
       return { type: 'set-user', id: this.#id(), user, userLimit };
     },
+    'set-tags': () => {
+      const { id, revision } = this.#current();
+      return { type: 'set-tags', id, tags: this.#labels().tags, ifRevision: revision };
+    },
     'set-policy': () => ({ type: 'set-policy', ...this.#policyKeys(), stayDeletedMs: this.#duration() ?? 20 }),
     'remove-policy': () => ({ type: 'remove-policy', ...this.#policyKeys() }),
     'delete-unchanged': () => ({ type: 'delete-unchanged', sessions: this.#some(3, () => this.#current()) }),

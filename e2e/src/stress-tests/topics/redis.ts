@@ -10,6 +10,14 @@ export const redisTests: StressTests = {
     smoke: '30',
     load: async () => (await import('../../login-records/races.ts')).proveLoginRaces,
   },
+  'check-races': {
+    does: 'Races a due check from a new address with a deletion, at least SIZE times, through three proxies, while other logins stay in use for longer than their TTL. Kills the leader during every third group of ten races.',
+    passesIf: 'no ended login returns, no login in use expires, and a record gets at most one new address a minute',
+    minutes: 2,
+    size: 300,
+    smoke: '30',
+    load: async () => (await import('../../login-records/check-races.ts')).proveCheckRaces,
+  },
   differential: {
     does: 'Sends boundary inputs over all protocols, with kills, a join, backup and restore. Options: --minutes, --seed, --kills.',
     passesIf: 'every reply and all final keys equal those of redis-server, and shared counters are exact',

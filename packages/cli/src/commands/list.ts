@@ -1,7 +1,18 @@
 /** The commands `list` and `count`. */
 
 import { itemDocument, locate, Selection, toJson } from '@holdfast/api-json';
-import { checkQuery, decodeStored, isUnusedTransition, type ListItem, limits, loginStateOf } from '@holdfast/protocol';
+import {
+  ADDRESS_TAG,
+  ADDRESS_TIME_TAG,
+  addressesIn,
+  checkQuery,
+  decodeStored,
+  isUnusedTransition,
+  type ListItem,
+  limits,
+  loginKeyOf,
+  loginStateOf,
+} from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
 import {
@@ -49,27 +60,53 @@ export function listCommand(io: Io): Command {
 function documentOf(item: ListItem, { wallOffsetMs }: Output): object {
   const data = item.data === null ? {} : { data: toJson(decodeStored(item.data)) };
   const loginState = loginStateOf(item.id, item.metadata.tags);
+  const addresses = addressesOf(item);
   return {
     id: item.id,
     ...locate(item.id),
     ...itemDocument(item, wallOffsetMs),
     ...(loginState && { loginState }),
+    ...(addresses.length > 0 && { addresses }),
     ...data,
   };
 }
 
+/** The tags of other keys than login records are their application's own. */
+function addressesOf({ id, metadata }: Omit<ListItem, 'data'>): string[] {
+  return loginKeyOf(id) === undefined ? [] : addressesIn(metadata.tags);
+}
+
+/** Addresses have a column of their own. */
+function tagsOf(item: Omit<ListItem, 'data'>): readonly string[] {
+  const { tags } = item.metadata;
+  if (addressesOf(item).length === 0) return tags;
+  return tags.filter((tag) => !tag.startsWith(ADDRESS_TAG) && !tag.startsWith(ADDRESS_TIME_TAG));
+}
+
 function printTable(output: Output, items: readonly ListItem[], options: ListOptions): void {
+  const hasAddresses = items.some((item) => addressesOf(item).length > 0);
   output.table(
-    ['ID', 'REVISION', 'SIZE', 'USER', 'TAGS', 'LAST ACCESS', 'EXPIRES', ...(options.data ? ['DATA'] : [])],
+    [
+      'ID',
+      'REVISION',
+      'SIZE',
+      'USER',
+      'TAGS',
+      'LAST ACCESS',
+      'EXPIRES',
+      ...(options.data ? ['DATA'] : []),
+      ...(hasAddresses ? ['ADDRESSES'] : []),
+    ],
     items.map(({ id, data, metadata }) => [
       idCell(id, options),
       text(metadata.revision),
       size(metadata.sizeBytes),
       text(metadata.user),
-      text(metadata.tags.length === 0 ? null : metadata.tags.join(',')),
+      text(tagsOf({ id, metadata }).join(',') || null),
       output.logTime(metadata.lastAccessedAt),
       output.logTime(metadata.expiresAt),
       ...(data === null ? [] : [text(JSON.stringify(toJson(decodeStored(data))))]),
+      ...(hasAddresses ? [text(addressesOf({ id, metadata }).join(',') || null)] : []),
     ]),
   );
 }

@@ -53,6 +53,7 @@ import { readMembers } from './sessions/read-members.ts';
 import { revokeKeys } from './sessions/revoke-keys.ts';
 import { revokeSessions } from './sessions/revoke-sessions.ts';
 import { save } from './sessions/save.ts';
+import { setTags } from './sessions/set-tags.ts';
 import { setUser } from './sessions/set-user.ts';
 import { take } from './sessions/take.ts';
 import { touchDue } from './sessions/touch-due.ts';
@@ -70,6 +71,7 @@ export const writes = [
   revokeSessions,
   revokeKeys,
   setUser,
+  setTags,
   txn,
   loadMembers,
   restoreBegin,

@@ -37,6 +37,7 @@ import { runRegenerate, runTake } from './move-commands.ts';
 import { runPersist } from './persist-command.ts';
 import type { AppliedChanges } from './session-changes.ts';
 import { runDelete, runExpire, runStore, runTouch } from './session-commands.ts';
+import { runSetTags } from './set-tags-command.ts';
 import { runSetUser } from './set-user-command.ts';
 import { runTxn } from './txn.ts';
 import {
@@ -71,6 +72,7 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'revoke-sessions': runRevokeSessions,
   'revoke-keys': runRevokeKeys,
   'set-user': runSetUser,
+  'set-tags': runSetTags,
   txn: (context, command) => runTxn(context, command, runCommand),
   'restore-begin': runRestoreBegin,
   'restore-copy': runRestoreCopy,

@@ -21,20 +21,23 @@ export async function raceLogins(ports: CallerPorts, application: string): Promi
 
   const logIn = async (): Promise<void> => {
     const [key, renamed] = [newKey(), newKey()];
-    const check = (...options: string[]): Words => ['session.check', key, user, ...options];
+    const address = (): string[] => random.pick([[], ['ADDRESS', `192.0.2.${random.below(5)}`]]);
+    const check = (...options: string[]): Words => ['session.check', key, user, ...options, ...address()];
     const settings = ['PX', '60000', ...random.pick([[], ['LIFETIME', '30000']]), 'DEVICE', random.pick(['a', 'b'])];
     const options = random.pick([pending, pending, pending, pending, limit, ['PENDING'], ['MACHINE']]);
-    await sendLater(['session.create', key, user, inputs.value(), ...settings, ...options]);
+    await sendLater(['session.create', key, user, inputs.value(), ...settings, ...options, ...address()]);
     const next: Words[] = [
       check(),
       check(),
       check('KEEPTTL'),
       check('PX', '90000'),
       ['del', key],
+      ['session.end', key, 'REASON', 'logout'],
       ['session.rename', key, renamed, user],
-      ['session.list', user, 'PREFIX', prefix, 'WITHVALUES', 'WITHSTATE'],
+      ['session.list', user, 'PREFIX', prefix, 'WITHVALUES', 'WITHSTATE', 'WITHADDRESSES'],
     ];
     await Promise.all(inputs.some(0, 3, () => sendLater(random.pick(next))));
+    await Promise.all(inputs.some(0, 2, () => sendLater(check())));
   };
   await Promise.all(inputs.some(3, LOGINS_MAX, logIn));
 }

@@ -20,7 +20,7 @@ type Draw<T extends keyof Requests> = (inputs: Inputs) => RequestOf<T>;
 type Requests = Record<
   | TxnOperation['type']
   | ('save' | 'take' | 'txn' | 'load-members' | 'delete-by-user' | 'delete-unchanged' | 'revoke-sessions')
-  | ('set-user' | 'revoke-keys')
+  | ('set-user' | 'set-tags' | 'revoke-keys')
   | ('get' | 'meta' | 'touch-due' | 'read-members' | 'list' | 'count' | 'watch' | 'stats' | 'cleanup'),
   unknown
 >;
@@ -160,6 +160,10 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
     const id = live(inputs);
     const { user, userLimit } = labels(inputs, id);
     return { type: 'set-user', id, user, userLimit };
+  },
+  'set-tags'(inputs) {
+    const id = live(inputs);
+    return { type: 'set-tags', id, tags: tags(inputs), ifRevision: inputs.revision(id) };
   },
   'delete-unchanged': (inputs) => ({
     type: 'delete-unchanged',

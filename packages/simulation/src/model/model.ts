@@ -22,7 +22,7 @@ import { type Deletion, idsNamedBy, isLogin, possiblyByUser } from './deletions.
 import { causeInEffects, causeOfRevocation, Endings } from './endings.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
-import { checkLoginEvictions } from './login-evictions.ts';
+import { checkLoginEvictions, checkLoginTags } from './login-evictions.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
 import { staysDeleted } from './policies.ts';
 import { PolicyHistory } from './policy-history.ts';
@@ -288,6 +288,8 @@ export class Model {
     const order = this.#commit(write, step, idsNamedBy(command), possiblyByUser(command, scope));
     if (command.type === 'txn' && write.changes.size > 0)
       checkLoginEvictions(command, this.#history.at(order - 1), this.#history.at(order));
+    if (command.type === 'set-tags' && write.changes.size > 0)
+      checkLoginTags(command, this.#history.at(order - 1), this.#history.at(order));
     if (isLogin(command, write.changes.size > 0)) this.oracle.loggedIn(possiblyByUser(command, scope));
     this.#accounts
       .get(nameOfCommand(command, scope))

@@ -163,6 +163,9 @@ export class Write {
       }
       case 'set-user':
         return { outcome: this.#setUser(command) };
+      case 'set-tags':
+        this.#requireRevision(command.id, command.ifRevision);
+        return this.#put(command.id, { ...this.#require(command.id), tags: command.tags });
       case 'txn': {
         this.#guarded = command.guards.map(({ id }) => id);
         const succeeded = command.guards.every((guard) => this.#holds(guard));

@@ -1,5 +1,5 @@
 /** The arguments and errors that the SESSION commands have in common. */
-import { isRequestError, limits, reasonOf, textOfBytes } from '@holdfast/protocol';
+import { cleanReason, isRequestError, limits, reasonOf, textOfBytes } from '@holdfast/protocol';
 import { replyErrorOf } from '../../execution/problems.ts';
 import { ReplyError } from '../../protocol/reply.ts';
 import { idOf } from '../../values/ids.ts';
@@ -8,6 +8,8 @@ import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { integerIn } from '../numbers-in-text.ts';
 import { requireKeys } from '../permissions.ts';
 
+/** Bounds the work of cleaning a reason. */
+const REASON_BYTES_READ = 1_024;
 const nothing = Buffer.alloc(0);
 
 /** The options from the position `from` on, by name. @param arities the number of values of each option: 0 or 1 */
@@ -35,11 +37,34 @@ export function textIn(bytes: Buffer | undefined, what: string): string {
   return text;
 }
 
+/** The request options for a REASON, which is cut and cleaned, because it must never fail a logout. */
+export function reasonIn(options: ReadonlyMap<string, Buffer>): { readonly reason: string | undefined } {
+  return { reason: cleanReason(options.get('REASON')?.toString('utf8', 0, REASON_BYTES_READ) ?? '') };
+}
+
 /** The value of a LIMIT option. */
 export function sessionsIn(bytes: Buffer): number {
   const sessions = Number(integerIn(bytes) ?? 0);
   if (sessions >= 1 && sessions <= limits.sessionsPerUserMax) return sessions;
   throw new ReplyError(`ERR the LIMIT must be a number of sessions from 1 to ${limits.sessionsPerUserMax}`);
+}
+
+export function userIn(bytes: Buffer | undefined): string {
+  if (!bytes?.length || bytes.length > limits.userBytesMax)
+    throw new ReplyError(`ERR the user must have 1 to ${limits.userBytesMax} bytes`);
+  return textIn(bytes, 'user');
+}
+
+export function durationIn(options: ReadonlyMap<string, Buffer>, name: string): number | undefined {
+  const given = options.get(name);
+  if (given === undefined) return undefined;
+  const durationMs = Number(integerIn(given) ?? 0);
+  if (durationMs >= 1 && durationMs <= limits.ttlMsMax) return durationMs;
+  throw new ReplyError(`ERR ${name} must be a whole number of milliseconds from 1 to ${limits.ttlMsMax}`);
+}
+
+export function ignoreFailure(error: unknown): void {
+  if (!isRequestError(error)) throw error;
 }
 
 /** The outcome of a read cannot be unknown. */

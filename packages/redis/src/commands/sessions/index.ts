@@ -2,7 +2,8 @@
 import { Refusal } from '../../execution/interruptions.ts';
 import { type KeyCommand, readsKey } from '../call.ts';
 import type { DatabaseCommand } from '../definition.ts';
-import { check, create, end, rename } from './login-records.ts';
+import { check } from './login-checks.ts';
+import { create, end, rename } from './login-records.ts';
 import { deleteUser, list, replyIfUnchanged, setUser } from './users.ts';
 
 const shared = { kind: 'database', access: 'write', isShared: true } as const;

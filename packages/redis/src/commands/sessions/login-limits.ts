@@ -22,7 +22,8 @@ import {
   storeCommand,
   type UserLimit,
 } from '@holdfast/protocol';
-import { evictInBackground } from './background-evictions.ts';
+import { writeInBackground } from './background-writes.ts';
+import { canSetTags, setTags } from './set-tags.ts';
 
 /** A user's pending and machine records under one prefix. One transaction can evict that many. */
 const nonDevicesMax = new Threshold('redis.loginNonDevicesMax', 100, [1, 3]);
@@ -45,6 +46,7 @@ interface Login {
   readonly limit: UserLimit | null;
   /** If such a record is a device by now, another request has applied its limit. */
   readonly wasPending: boolean;
+  readonly keepsExpiry?: boolean;
 }
 
 /** The record on whose behalf others are evicted. */
@@ -64,10 +66,14 @@ interface Surplus {
 export const stateOf = ({ id, metadata }: Pick<ListItem, 'id' | 'metadata'>) => loginStateOf(id, metadata.tags);
 
 /** Makes a pending record a device, and applies its limit. Resolves to false if the record is gone. */
-export function promote(requester: Requester, id: string, user: string, tags: readonly string[]): Promise<boolean> {
-  const [sessions, prefix] = [pendingLimitIn(tags), loginKeyOf(id)?.kindPrefix ?? id];
+export function promote(
+  requester: Requester,
+  login: Omit<Login, 'limit' | 'wasPending'>,
+  tags: readonly string[],
+): Promise<boolean> {
+  const [sessions, prefix] = [pendingLimitIn(tags), loginKeyOf(login.id)?.kindPrefix ?? login.id];
   const limit = sessions === undefined ? null : ({ sessions, prefix, whenFull: 'drop-oldest' } as const);
-  return applyLimit(requester, { id, user, limit, wasPending: true });
+  return applyLimit(requester, { ...login, limit, wasPending: true });
 }
 
 /** Makes a record a device, and evicts the records that exceed the limit. Resolves to false if the record is gone. */
@@ -79,16 +85,21 @@ export async function applyLimit(requester: Requester, login: Login, read: Read 
     if (own === undefined || (wasPending && stateOf(own) !== 'pending')) return own !== undefined;
     const records = limit === null ? [] : await read(requester, user, prefix);
     if (records === undefined) {
-      evictInBackground(requester, ['limit', user, prefix], (patient) => applyLimit(patient, login, allRecordsOf));
+      writeInBackground(requester, ['limit', user, prefix], (patient) => applyLimit(patient, login, allRecordsOf));
       return true;
     }
     const counted = records.filter((other) => isCountedBy(own, other));
     const surplus = limit === null ? [] : await surplusAmong(requester, counted, limit);
-    if (evictionsPerWrite.isExceededBy(surplus.length)) {
+    // No transaction can change tags and keep the expiry, so such a record evicts first.
+    const setsTags = login.keepsExpiry === true && canSetTags(requester);
+    if (evictionsPerWrite.isExceededBy(surplus.length) || (setsTags && surplus.length > 0)) {
       if (!(await evictInBatches(requester, own, surplus))) failures += 1;
       continue;
     }
-    if ((await evict(requester, own.metadata.revision, asDevice(own), surplus)).succeeded) return true;
+    const [{ revision }, device] = [own.metadata, asDevice(own)];
+    const outcome = setsTags ? await setTags(requester, id, revision, device.tags) : 'unsupported';
+    if (outcome === 'set') return true;
+    if (outcome === 'unsupported' && (await evict(requester, revision, device, surplus)).succeeded) return true;
     failures += 1;
   }
   return (await readOwn(requester, id, user)) !== undefined;
@@ -107,7 +118,7 @@ export async function boundNonDevices(
   const prefix = loginKeyOf(id)?.kindPrefix ?? id;
   const records = await read(requester, user, prefix);
   if (records === undefined) {
-    evictInBackground(requester, ['bound', user, prefix], (patient) =>
+    writeInBackground(requester, ['bound', user, prefix], (patient) =>
       boundNonDevices(patient, id, user, allRecordsOf),
     );
     return;

@@ -8,7 +8,6 @@ import {
   ADDRESS_TAG,
   checkCommand,
   isRequestError,
-  limits,
   loginKeyOf,
   loginStateOf,
   MACHINE_TAG,
@@ -24,24 +23,22 @@ import { prefixOf } from '../../values/ids.ts';
 import { encodeText } from '../../values/text-value.ts';
 import type { Database } from '../definition.ts';
 import { SYNTAX_ERROR } from '../expiry-options.ts';
-import { integerIn } from '../numbers-in-text.ts';
-import { addressIn } from './address-tags.ts';
-import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from './arguments.ts';
-import { deviceTags, labelOfAgent } from './device-tags.ts';
+import { addressIn } from './addresses.ts';
 import {
-  applyLimit,
-  boundNonDevices,
-  evictionsPerWrite,
-  fewRecordsOf,
-  promote,
-  stateOf,
-  surplusAmong,
-} from './login-limits.ts';
-import { readTouchDue } from './touch-due.ts';
+  durationIn,
+  failAsRead,
+  failWithHint,
+  idIn,
+  ignoreFailure,
+  optionsIn,
+  reasonIn,
+  sessionsIn,
+  textIn,
+  userIn,
+} from './arguments.ts';
+import { deviceTags, labelOfAgent } from './device-tags.ts';
+import { applyLimit, boundNonDevices, evictionsPerWrite, fewRecordsOf, stateOf, surplusAmong } from './login-limits.ts';
 
-/** A check restarts the TTL once that moves the expiry by this share of the TTL, or by `slideMs`. */
-const SLIDE_SHARE = 0.01;
-const slideMs = new Threshold('redis.loginSlideMs', 300_000, [1, 50]);
 /** How often a login chooses the records to evict, while other logins of its user keep taking the free place. */
 const evictionAttempts = new Threshold('redis.loginEvictionAttempts', 4, [1, 2]);
 
@@ -59,7 +56,6 @@ const createOptions = {
   PENDING: 0,
   MACHINE: 0,
 };
-const noOptions: Options = new Map();
 
 export async function create(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const { requester } = database;
@@ -165,45 +161,11 @@ function failAfterCreation(error: unknown): never {
   throw new PartlyDone(`ERR only the record's creation is certain (${error.code}): the next login applies the LIMIT`);
 }
 
-function ignoreFailure(error: unknown): void {
-  if (!isRequestError(error)) throw error;
-}
-
-export async function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
-  const { requester } = database;
-  const id = idIn(args[1], database, 'session.check');
-  const user = userIn(args[2]);
-  const options = args.length === 3 ? noOptions : optionsIn(args, 3, { PX: 1, KEEPTTL: 0, ADDRESS: 1 });
-  if (options.has('PX') && options.has('KEEPTTL')) throw new ReplyError('ERR give either PX or KEEPTTL');
-  const [ttlMs, keepsTtl] = [durationIn(options, 'PX') ?? null, options.has('KEEPTTL')];
-  // The query counts the access only if no touch is due, and a live record's expiry never moves by its whole TTL.
-  const skipBelow = keepsTtl ? 1 : SLIDE_SHARE;
-  const found = await readTouchDue(requester, { type: 'touch-due', id, ttlMs, skipBelow, user }).catch(failAsRead);
-  if (found?.metadata.user !== user) return 0;
-  // If one of these writes fails, the login was valid when it was read, and the next check tries again.
-  const { tags } = found.metadata;
-  // A check with PX may come from the request that logged in, so it does not show that the login has come back.
-  if (ttlMs === null && loginStateOf(id, tags) === 'pending') {
-    database.noteWrite();
-    return Number((await promote(requester, id, user, tags).catch(ignoreFailure)) ?? true);
-  }
-  if (keepsTtl || (!found.isDue && !slideMs.isReachedBy(slideOf(found.metadata)))) return 1;
-  if (ttlMs !== null) database.noteWrite();
-  await requester.execute({ type: 'touch', id, ttlMs }).catch(() => {});
-  return 1;
-}
-
-/** How far restarting the TTL at the last access would move the expiry. */
-function slideOf({ createdAt, lastAccessedAt, expiresAt, ttlMs, lifetimeMs }: SessionMetadata): number {
-  if (ttlMs === null || expiresAt === null) return 0;
-  return Math.min(lastAccessedAt + ttlMs, createdAt + (lifetimeMs ?? Number.POSITIVE_INFINITY)) - expiresAt;
-}
-
 export async function end(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const id = idIn(args[1], database, 'session.end');
-  optionsIn(args, 2, { REASON: 1 });
+  const reason = reasonIn(optionsIn(args, 2, { REASON: 1 }));
   database.noteWrite();
-  const { deleted } = await database.requester.execute<'delete'>({ type: 'delete', ids: [id] });
+  const { deleted } = await database.requester.execute<'delete'>({ type: 'delete', ids: [id] }, reason);
   return deleted;
 }
 
@@ -227,18 +189,4 @@ function failIfTaken(error: unknown): never {
 
 function metadataOf(requester: Requester, id: string): Promise<SessionMetadata | undefined> {
   return requester.meta(id).catch(failAsRead);
-}
-
-function userIn(bytes: Buffer | undefined): string {
-  if (!bytes?.length || bytes.length > limits.userBytesMax)
-    throw new ReplyError(`ERR the user must have 1 to ${limits.userBytesMax} bytes`);
-  return textIn(bytes, 'user');
-}
-
-function durationIn(options: Options, name: string): number | undefined {
-  const given = options.get(name);
-  if (given === undefined) return undefined;
-  const durationMs = Number(integerIn(given) ?? 0);
-  if (durationMs >= 1 && durationMs <= limits.ttlMsMax) return durationMs;
-  throw new ReplyError(`ERR ${name} must be a whole number of milliseconds from 1 to ${limits.ttlMsMax}`);
 }

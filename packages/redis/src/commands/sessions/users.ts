@@ -20,7 +20,7 @@ import type { Database } from '../definition.ts';
 import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { failAfter } from '../many-keys.ts';
 import { requireKeys } from '../permissions.ts';
-import { failAsRead, failWithHint, idIn, optionsIn, sessionsIn, textIn } from './arguments.ts';
+import { failAsRead, failWithHint, idIn, optionsIn, reasonIn, sessionsIn, textIn } from './arguments.ts';
 
 /** Bound the reply of SESSION.LIST. */
 const LISTED_MAX = 100_000;
@@ -129,10 +129,11 @@ export async function deleteUser(database: Database, args: readonly Buffer[]): P
   const kept = options.get('EXCEPT');
   const exceptId = kept === undefined ? null : idOf(number, kept);
   const command: RequestOf<'revoke-keys'> = { type: 'revoke-keys', user, ...scope, exceptId };
+  const reason = reasonIn(options);
   database.noteWrite();
-  const { deleted, left }: Answers['revoke-keys'] = await requester.execute<'revoke-keys'>(command).catch(failWithHint);
+  const { deleted, left } = await requester.execute<'revoke-keys'>(command, reason).catch(failWithHint);
   if (left === 0) return deleted;
-  return deleted + (await deleteUnindexed(requester, user, scope, exceptId).catch(failAfter(deleted)));
+  return deleted + (await deleteUnindexed(requester, user, scope, exceptId, reason).catch(failAfter(deleted)));
 }
 
 /** Deletes the keys of a user who has more than the index lists. */
@@ -141,12 +142,15 @@ async function deleteUnindexed(
   user: string,
   scope: Scope,
   exceptId: string | null,
+  reason: ReturnType<typeof reasonIn>,
 ): Promise<number> {
   let deleted = 0;
   const deleteAt = async (filter: ListFilter): Promise<void> => {
     const isExact = exceptId === null && filter.prefix !== undefined;
     const except = (id: string): boolean => id === exceptId || !isInScope(scope, id);
-    deleted += await requester.deleteMatching(filter, isExact ? {} : { except }).catch(failAfter(deleted));
+    deleted += await requester
+      .deleteMatching(filter, isExact ? reason : { ...reason, except })
+      .catch(failAfter(deleted));
   };
   const [text = { user }, binary] = filtersOf(user, scope);
   const hasBinaryKeys = async (): Promise<boolean> =>

@@ -1,0 +1,69 @@
+/** SESSION.CHECK, which every logged-in request sends. Most checks are one read, and most of the others reply before they write. */
+import { Threshold } from '@holdfast/base';
+import { type Answers, loginStateOf, type SessionMetadata } from '@holdfast/protocol';
+import { type Reply, ReplyError } from '../../protocol/reply.ts';
+import type { Database } from '../definition.ts';
+import { addressIn, recordAddress } from './addresses.ts';
+import { durationIn, failAsRead, idIn, ignoreFailure, optionsIn, userIn } from './arguments.ts';
+import { writeInBackground } from './background-writes.ts';
+import { promote } from './login-limits.ts';
+import { readTouchDue } from './touch-due.ts';
+
+/** A check restarts the TTL once that moves the expiry by this share of the TTL, or by `slideMs`. */
+const SLIDE_SHARE = 0.01;
+const slideMs = new Threshold('redis.loginSlideMs', 300_000, [1, 50]);
+/**
+ * A record is near its expiry once this share of its TTL has passed, or if less than `safeMs` is left. A write that is
+ * lost or delayed could then end the login, so the reply waits for it.
+ */
+const NEAR_EXPIRY_SHARE = 0.5;
+const safeMs = new Threshold('redis.loginSafeMs', 30_000, [1, 1_000]);
+
+const noOptions: ReadonlyMap<string, Buffer> = new Map();
+
+export async function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const { requester } = database;
+  const id = idIn(args[1], database, 'session.check');
+  const user = userIn(args[2]);
+  const options = args.length === 3 ? noOptions : optionsIn(args, 3, { PX: 1, KEEPTTL: 0, ADDRESS: 1 });
+  const [ttlMs, keepsExpiry] = [durationIn(options, 'PX') ?? null, options.has('KEEPTTL')];
+  if (ttlMs !== null && keepsExpiry) throw new ReplyError('ERR give either PX or KEEPTTL');
+  // Unless a touch is due, the query counts the access, whose time then tells how much of the TTL has passed.
+  // A live record's expiry never moves by its whole TTL.
+  const skipBelow = keepsExpiry ? 1 : NEAR_EXPIRY_SHARE;
+  const found = await readTouchDue(requester, { type: 'touch-due', id, ttlMs, skipBelow, user }).catch(failAsRead);
+  if (found?.metadata.user !== user) return 0;
+  // If one of these writes fails, the login was valid when it was read, and the next check tries again.
+  const { tags } = found.metadata;
+  // A check with PX may come from the request that logged in, so it does not show that the login has come back.
+  if (ttlMs === null && loginStateOf(id, tags) === 'pending') {
+    database.noteWrite();
+    if ((await promote(requester, { id, user, keepsExpiry }, tags).catch(ignoreFailure)) === false) return 0;
+  } else if (!keepsExpiry && (found.isDue || isSlideDue(found.metadata))) {
+    await restartTtl(database, id, ttlMs, found);
+  }
+  const address = addressIn(options.get('ADDRESS'), id);
+  if (address !== undefined) recordAddress(requester, id, found, address);
+  return 1;
+}
+
+/** Whether restarting the TTL at the last access would move the expiry far enough for a write. */
+function isSlideDue({ createdAt, lastAccessedAt, expiresAt, ttlMs, lifetimeMs }: SessionMetadata): boolean {
+  if (ttlMs === null || expiresAt === null) return false;
+  const movedMs = Math.min(lastAccessedAt + ttlMs, createdAt + (lifetimeMs ?? Number.POSITIVE_INFINITY)) - expiresAt;
+  return movedMs >= SLIDE_SHARE * ttlMs || slideMs.isReachedBy(movedMs);
+}
+
+/** Resolves when the check may reply. A touch never creates a record, so a late one undoes no logout. */
+async function restartTtl(
+  { requester, noteWrite }: Database,
+  id: string,
+  ttlMs: number | null,
+  { isDue, metadata: { expiresAt, lastAccessedAt } }: Answers['touch-due'],
+): Promise<void> {
+  const touch = { type: 'touch', id, ttlMs } as const;
+  const mayFollow = ttlMs === null && !isDue && safeMs.isReachedBy((expiresAt ?? 0) - lastAccessedAt);
+  if (mayFollow && writeInBackground(requester, ['touch', id], (patient) => patient.execute(touch))) return;
+  if (ttlMs !== null) noteWrite();
+  await requester.execute(touch).catch(() => {});
+}
