@@ -13,11 +13,14 @@ return [
     // Replaces both settings above while tests run.
     'test_url' => env('HOLDFAST_TEST_URL', 'memory://'),
 
-    // How many devices a user may have.
+    // How many devices a user may have. Logins::limitUsing() replaces it with a function.
     'limit' => env('HOLDFAST_LIMIT'),
 
     // The seconds after which a login ends, even if it is in use.
     'lifetime' => env('HOLDFAST_LIFETIME'),
+
+    // With false, no device's IP address is stored.
+    'addresses' => env('HOLDFAST_ADDRESSES', true),
 
     // The names of the protected guards. The default is all guards with the driver "session".
     'guards' => null,

@@ -5,27 +5,36 @@ declare(strict_types=1);
 namespace Holdfast\Laravel;
 
 use Holdfast\Logins\Login;
+use Holdfast\Logins\LoginsException;
+use Holdfast\Logins\Reason;
 use Holdfast\Logins\Records;
 use Holdfast\Logins\SessionLogins;
+use Illuminate\Auth\EloquentUserProvider;
 use Illuminate\Auth\Events;
-use Illuminate\Auth\Recaller;
 use Illuminate\Auth\SessionGuard;
 use Illuminate\Contracts\Auth\Authenticatable;
 use Illuminate\Http\Request;
-use Illuminate\Support\Facades\Cookie;
 
 /** One request's logins in one session guard. */
 final class GuardLogins extends SessionLogins
 {
     /** Where Laravel's `password.confirm` keeps its time, for all guards together. */
     private const PASSWORD_CONFIRMED = 'auth.password_confirmed_at';
+    private const REQUIREMENTS = 'holdfast-requirements';
 
     private readonly SessionGuard $guard;
     private readonly string $field;
-    private readonly string $cookie;
+    private readonly RememberCookies $cookies;
+    /** The ID in the guard's session that this object has dealt with. */
+    private ?string $id = null;
+    /** The application's function has yet to name the session's user. It may need the request's tenant. */
+    private bool $isUnnamed = false;
+    /** @var list<string> the users whose accounts this request has deleted */
+    private array $deleted = [];
     /** @var array<string, mixed> the login as the session last had it, which an error must not lose */
     private array $saved = [];
     private bool $isOpen = false;
+    private bool $isOutside = false;
     private bool $hasFailed = false;
     private bool $hasRecalled = false;
     private bool $isBasicAttempt = false;
@@ -34,33 +43,26 @@ final class GuardLogins extends SessionLogins
     /** @var ?array{string, mixed} the user, and the password's hash when the guard first loaded it */
     private ?array $password = null;
 
-    /** @param list<string> $guards all protected guards */
-    public function __construct(Records $records, string $name, private readonly array $guards)
+    public function __construct(Records $records, string $name, private readonly Guards $guards)
     {
         parent::__construct($records, app('log'), $name);
         $this->guard = auth($name);
         $this->field = "holdfast_$name";
-        $this->cookie = "holdfast_login_$name";
+        $this->cookies = new RememberCookies($this->guard->getRecallerName(), "holdfast_login_$name");
     }
 
     public function start(): void
     {
-        $id = session($this->guard->getName());
-        if ($this->hasFailed || $this->isBasic()) {
-            return;
+        if ($this->isUnnamed && !$this->hasFailed) {
+            $this->guard->user();
         }
-        if ($this->isOpen && $id !== null && $this->userOf($id) !== $this->user()) {
-            $this->logIn($id, false);
-        } elseif ($this->chain === [] && $this->records->isStandIn() && $this->guard->hasUser()) {
-            // A test can leave the session alone, as `actingAs` does, or run without middleware.
-            $this->admitSession(null, new Login($this->userOf($this->guard->id())));
-        }
+        $this->recordSilentLogin();
     }
 
     public function isConfirmed(): bool
     {
         $this->start();
-        $fields = array_map(fn (string $name) => auth($name)->getName(), $this->otherNames());
+        $fields = array_map(fn (self $other) => $other->guard->getName(), $this->others());
         $isOnlyLogin = session()->only($fields) === [];
 
         return parent::isConfirmed()
@@ -72,10 +74,17 @@ final class GuardLogins extends SessionLogins
     {
         $this->isOpen = true;
         $id = session($this->guard->getName());
-        $recaller = new Recaller($this->recaller() ?? '');
-        if ($id !== null && !$this->isBasic()) {
-            $this->admitSession(session($this->field), new Login($this->userOf($id)));
-        } elseif ($id === null && $recaller->valid() && $this->admitRemembered($recaller->id(), $this->cookie)) {
+        $this->id = $id === null || $this->isBasic() ? null : $this->textOf($id);
+        $claimedId = $id === null ? $this->cookies->claimedId() : null;
+        if ($this->records->hasUserFunction()) {
+            $this->isUnnamed = ($this->id ?? $claimedId) !== null;
+            $claims = $this->id === null ? [] : session("$this->field.chain", []);
+            if ($claims !== []) {
+                $this->admitSession(session($this->field), new Login(end($claims)[0]));
+            }
+        } elseif ($this->id !== null) {
+            $this->admitSession(session($this->field), new Login($this->id));
+        } elseif ($claimedId !== null && $this->admitRemembered($claimedId, $this->cookies->ofPackage)) {
             // The guard has yet to verify its own cookie, and fires the event Login if that is valid.
             $this->chain = [];
             $this->guard->user();
@@ -83,30 +92,59 @@ final class GuardLogins extends SessionLogins
         $this->remember();
     }
 
+    /** @internal Checks the login of a session that other code has loaded. */
+    public function admitOutside(Authenticatable $user): void
+    {
+        $this->isOutside = !$this->request()->hasSession();
+        if (!$this->isBasic()) {
+            $this->admitSession(session($this->field), new Login($this->userOf($user)));
+        }
+    }
+
     /** @internal Makes the records match the session, at the end of the request. */
     public function settle(): void
     {
+        if ($this->isUnnamed && $this->chain === [] && !$this->hasFailed) {
+            // A streamed response could otherwise load a user whom nothing has checked.
+            $this->guard->user();
+        }
         if ($this->hasFailed) {
             session()->put($this->saved);
+        } elseif (session()->has($this->guard->getName())) {
+            $this->recordSilentLogin();
+            $this->outlast($this->sessionSeconds());
+            $this->noticeNewPassword();
+        }
+        if ($this->chain !== [] && end($this->chain)->isImpersonation) {
+            $this->cookies->withdraw();
+        }
+        foreach (array_splice($this->deleted, 0) as $user) {
+            rescue(fn () => $this->endDeleted($user));
+        }
+    }
 
-            return;
+    /** @internal Ends a login that has left the session without a logout, as by `session()->invalidate()`. */
+    public function release(): void
+    {
+        if (!$this->hasFailed && !session()->has($this->guard->getName())) {
+            $this->abandon($this->cookies->isKept());
+            session()->forget($this->field);
         }
-        if (session()->has($this->guard->getName())) {
-            $this->start();
-        }
-        $user = $this->guard->getUser();
-        if ($user === null || $this->chain === [] || $this->password === null) {
-            return;
-        }
-        [$id, $hash] = $this->passwordOf($user);
-        if ($id !== $this->user() || $id !== $this->password[0] || $hash === $this->password[1]) {
-            return;
-        }
-        // The request may have hidden the password, or failed to save the new one.
-        $stored = $this->guard->getProvider()->retrieveById($user->getAuthIdentifier());
-        if ($stored === null || $this->passwordOf($stored) !== $this->password) {
-            $this->renewAndEndOthers();
-        }
+    }
+
+    /** @internal */
+    public function isLoggedInAs(Authenticatable $user): bool
+    {
+        $id = session($this->guard->getName());
+
+        return $this->isOpen && $id !== null && !$this->isBasic() && $id == $user->getAuthIdentifier();
+    }
+
+    /** @internal With `$isDeferred`, the logins end with the request, which may yet log another user in. */
+    public function accountWasDeleted(Authenticatable $account, bool $isDeferred): void
+    {
+        $user = $this->idOf($account);
+        $isDeferred ? $this->deleted[] = $user : $this->endDeleted($user);
     }
 
     /** @internal */
@@ -117,7 +155,7 @@ final class GuardLogins extends SessionLogins
                 && $this->request()->getPassword() === ($event->credentials['password'] ?? null)
                 && in_array($this->request()->getUser(), $event->credentials, true),
             Events\Validated::class => $this->validated = $event->user->getAuthIdentifier(),
-            Events\Authenticated::class => $this->password ??= $this->passwordOf($event->user),
+            Events\Authenticated::class => $this->loaded($event->user),
             Events\Login::class => $this->loggedIn($event),
             Events\Logout::class, Events\CurrentDeviceLogout::class => $this->loggedOut(),
             Events\OtherDeviceLogout::class => $this->loggedOutOthers(),
@@ -129,6 +167,53 @@ final class GuardLogins extends SessionLogins
         return request();
     }
 
+    protected function address(): ?string
+    {
+        return $this->isOutside ? null : parent::address();
+    }
+
+    protected function renewsSession(): bool
+    {
+        return !$this->isOutside;
+    }
+
+    protected function idOf(mixed $user): string
+    {
+        if (!$user instanceof Authenticatable && !$this->records->hasUserFunction()) {
+            return parent::idOf($user);
+        }
+        $account = $user instanceof Authenticatable ? $user : $this->accountOf($user);
+
+        return $this->records->userOf($account, $account->getAuthIdentifier());
+    }
+
+    /** @return array<string, self> */
+    protected function others(): array
+    {
+        $names = array_diff($this->guards->names(), [$this->name]);
+
+        return array_combine($names, array_map($this->guards->guard(...), $names));
+    }
+
+    protected function kind(): string
+    {
+        $provider = $this->guard->getProvider();
+
+        return $provider instanceof EloquentUserProvider
+            ? $provider->getModel()
+            : config("auth.guards.$this->name.provider") ?? $this->name;
+    }
+
+    protected function requirements(): array
+    {
+        return session(self::REQUIREMENTS, []);
+    }
+
+    protected function storeRequirements(array $requirements): void
+    {
+        session()->put(self::REQUIREMENTS, $requirements);
+    }
+
     protected function store(bool $hasNewSecret): void
     {
         if ($hasNewSecret && session()->getId() === $this->request()->cookies->get(session()->getName())) {
@@ -137,22 +222,20 @@ final class GuardLogins extends SessionLogins
         }
         session()->put($this->field, $this->state());
         $this->remember();
-        $secret = $this->chain[0]->secret;
-        $isNewlyRemembered = Cookie::queued($this->guard->getRecallerName())?->getValue();
-        if ($secret !== null && ($isNewlyRemembered || ($hasNewSecret && $this->recaller() !== null))) {
-            Cookie::queue($this->cookie, $secret, $this->rememberMinutes());
+        if ($this->chain[0]->secret !== null && !$this->chain[0]->isImpersonation) {
+            $this->cookies->keepSecret($this->chain[0]->secret, $hasNewSecret);
         }
     }
 
     protected function clear(): void
     {
-        $fieldsOf = fn (string $name) => [auth($name)->getName(), "holdfast_$name", "password_hash_$name"];
-        $fields = array_merge(...array_map($fieldsOf, $this->otherNames()));
+        $fieldsOf = fn (self $other) => [$other->guard->getName(), $other->field, "password_hash_$other->name"];
+        $fields = array_merge([self::REQUIREMENTS], ...array_map($fieldsOf, array_values($this->others())));
         // A login form that is being sent must still pass its CSRF check.
         $kept = session()->only($this->request()->isMethodSafe() ? $fields : [...$fields, '_token']);
         $this->dropUser();
         $this->saved = [];
-        $this->forgetCookies($this->guard->getRecallerName(), $this->cookie);
+        $this->cookies->forgetBoth();
         session()->invalidate();
         session()->regenerateToken();
         session()->put($kept);
@@ -162,8 +245,54 @@ final class GuardLogins extends SessionLogins
     {
         $this->hasFailed = true;
         $this->dropUser();
-        $this->request()->cookies->remove($this->guard->getRecallerName());
-        Cookie::unqueue($this->guard->getRecallerName());
+        $this->cookies->ignore();
+    }
+
+    private function recordSilentLogin(): void
+    {
+        $id = session($this->guard->getName());
+        if ($this->hasFailed || $this->isBasic()) {
+            return;
+        }
+        if ($this->isOpen && $id !== null && $this->textOf($id) !== $this->id) {
+            $this->logIn($id, null, false);
+        } elseif ($this->chain === [] && $this->records->isStandIn() && $this->guard->hasUser()) {
+            // A test can leave the session alone, as `actingAs` does, or run without middleware.
+            $this->admitSession(null, new Login($this->userOf($this->guard->user())));
+        }
+    }
+
+    private function noticeNewPassword(): void
+    {
+        $user = $this->guard->getUser();
+        if ($user === null || $this->chain === [] || $this->password === null) {
+            return;
+        }
+        [$id, $hash] = $this->passwordOf($user);
+        if ($id !== $this->id || $id !== $this->password[0] || $hash === $this->password[1]) {
+            return;
+        }
+        // The request may have hidden the password, or failed to save the new one.
+        $stored = $this->guard->getProvider()->retrieveById($user->getAuthIdentifier());
+        if ($stored === null || $this->passwordOf($stored) !== $this->password) {
+            $this->renewAndEndOthers();
+        }
+    }
+
+    /** A guest's record is spared for the login that has replaced the guest without proof, and so depends on it. */
+    private function endDeleted(string $user): void
+    {
+        $isReplaced = $user === ($this->chain[0]->user ?? null) && $user !== $this->user();
+        $this->records->endAll($user, $isReplaced ? $this->chain[0] : null, Reason::ACCOUNT_DELETED);
+    }
+
+    private function loaded(Authenticatable $user): void
+    {
+        $this->password ??= $this->passwordOf($user);
+        if ($this->isUnnamed && $this->textOf($user->getAuthIdentifier()) === $this->id) {
+            $this->isUnnamed = false;
+            $this->admitSession(session($this->field), new Login($this->userOf($user)));
+        }
     }
 
     private function loggedIn(Events\Login $event): void
@@ -171,37 +300,41 @@ final class GuardLogins extends SessionLogins
         $id = $event->user->getAuthIdentifier();
         // The "remember me" cookie fires this event too, and viaRemember() stays true for a later login.
         if ($this->guard->viaRemember() && $this->guard->getUser() === $event->user && !$this->hasRecalled) {
-            $this->hasRecalled = true;
-            if ($this->admitRemembered($this->userOf($id), $this->cookie)) {
+            [$this->hasRecalled, $this->isUnnamed, $this->id] = [true, false, $this->textOf($id)];
+            $user = $this->userOf($event->user);
+            if ($this->admitRemembered($user, $this->cookies->ofPackage, $this->sessionSeconds())) {
                 $this->password = $this->passwordOf($event->user);
-                $this->store(false);
+                $this->save(false);
             }
         } elseif ($this->isBasicAttempt && !$event->remember && $this->chain === []) {
             session()->put($this->field, ['basic' => $this->basicHash()]);
         } else {
-            $this->logIn($id, (bool) $event->remember);
+            $this->logIn($id, $event->user, (bool) $event->remember);
         }
     }
 
-    private function logIn(mixed $id, bool $isRemembered): void
+    private function logIn(mixed $id, ?Authenticatable $account, bool $isRemembered): void
     {
-        $user = $this->userOf($id);
+        [$this->id, $this->isUnnamed] = [$this->textOf($id), false];
+        $user = $this->userOf($account ?? $id);
         $isAuthenticated = $this->validated !== null && $this->validated === $id;
         // A login can rehash the password, which is no change.
         if ($isAuthenticated || $user !== $this->user()) {
             $this->password = null;
             session()->forget(self::PASSWORD_CONFIRMED);
         }
-        $ttl = (int) ceil(config('session.lifetime') * 60);
-        $this->enter($user, $isAuthenticated, $ttl, $isRemembered ? $this->rememberMinutes() * 60 : null);
+        Tenants::report();
+        $rememberedFor = $isRemembered ? $this->cookies->minutes() * 60 : null;
+        $load = fn () => $account ?? $this->accountOf($id);
+        $this->enter($user, $isAuthenticated, $this->sessionSeconds(), $rememberedFor, $load);
     }
 
     private function loggedOut(): void
     {
         $this->logOut();
-        $this->saved = [];
+        [$this->saved, $this->id, $this->isUnnamed] = [[], null, false];
         session()->forget([$this->field, self::PASSWORD_CONFIRMED]);
-        $this->forgetCookies($this->cookie);
+        $this->cookies->forgetSecret();
     }
 
     /** `Auth::logoutOtherDevices()` has checked the password, and rehashed it. */
@@ -237,48 +370,36 @@ final class GuardLogins extends SessionLogins
 
     private function dropUser(): void
     {
+        [$this->id, $this->isUnnamed] = [null, false];
         $this->guard->forgetUser();
         session()->forget($this->guard->getName());
     }
 
-    private function forgetCookies(string ...$names): void
+    private function sessionSeconds(): int
     {
-        foreach ($names as $name) {
-            Cookie::unqueue($name);
-            if ($this->request()->cookies->has($name)) {
-                $this->request()->cookies->remove($name);
-                Cookie::expire($name);
-            }
-        }
-    }
-
-    private function recaller(): ?string
-    {
-        $value = $this->request()->cookies->all()[$this->guard->getRecallerName()] ?? null;
-
-        return is_string($value) ? $value : null;
-    }
-
-    private function rememberMinutes(): int
-    {
-        // The guard offers only a setter.
-        return (int) (fn () => $this->getRememberDuration())->call($this->guard);
-    }
-
-    /** @return list<string> */
-    private function otherNames(): array
-    {
-        return array_values(array_diff($this->guards, [$this->name]));
+        return (int) ceil(config('session.lifetime') * 60);
     }
 
     /** @return array{string, mixed} */
     private function passwordOf(Authenticatable $user): array
     {
         // An account without a password throws in a strict model, and in a GenericUser.
-        return [$this->userOf($user->getAuthIdentifier()), rescue($user->getAuthPassword(...), report: false)];
+        return [$this->textOf($user->getAuthIdentifier()), rescue($user->getAuthPassword(...), report: false)];
     }
 
-    private function userOf(mixed $id): string
+    private function accountOf(mixed $id): Authenticatable
+    {
+        return $this->guard->getProvider()->retrieveById($id)
+            ?? throw new LoginsException("the guard \"$this->name\" has no user with this ID. Pass the user instead.");
+    }
+
+    /** Like `idOf`, for the request's own user, whom an error must not leave logged in. */
+    private function userOf(mixed $user): string
+    {
+        return $this->guarded(fn () => $this->idOf($user));
+    }
+
+    private function textOf(mixed $id): string
     {
         return $this->guarded(fn () => Login::userOf($id));
     }

@@ -5,26 +5,28 @@ declare(strict_types=1);
 namespace Holdfast\Laravel;
 
 use Closure;
-use Holdfast\Logins\Connection;
+use Holdfast\Logins\Device;
 use Holdfast\Logins\LoginsException;
+use Holdfast\Logins\Reason;
 use Holdfast\Logins\Records;
-use Holdfast\Logins\RedisConnection;
-use Holdfast\Logins\StandIn;
+use Illuminate\Auth\EloquentUserProvider;
 use Illuminate\Auth\Events\Authenticated;
 use Illuminate\Auth\Events\Login;
 use Illuminate\Auth\SessionGuard;
+use Illuminate\Contracts\Auth\Authenticatable;
 use Illuminate\Http\Request;
-use Illuminate\Redis\RedisManager;
+use Throwable;
 
 /** The logins of all protected guards. */
 final class Guards
 {
-    private ?Connection $connection = null;
     /** @var array<string, GuardLogins> */
     private array $guards = [];
     /** The request whose session is open. */
     private ?Request $request = null;
     private bool $hasServed = false;
+    /** The user whom code outside a request with a session, such as a job, has last logged in. */
+    private ?object $loggedInOutside = null;
 
     /** @param list<mixed> $arguments */
     public function __call(string $method, array $arguments): mixed
@@ -32,12 +34,30 @@ final class Guards
         return $this->guard()->$method(...$arguments);
     }
 
+    /** @return list<Device> */
+    public function devicesOf(mixed $user): array
+    {
+        return $this->selectedBy($user)[0]->devicesOf($user);
+    }
+
+    public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
+    {
+        return array_sum(array_map(fn (GuardLogins $one) => $one->endAll($user, $reason), $this->selectedBy($user)));
+    }
+
+    public function markAsAuthenticated(mixed $user): void
+    {
+        foreach ($this->selectedBy($user) as $guard) {
+            $guard->markAsAuthenticated($user);
+        }
+    }
+
     /** Without a name, it is the default guard, or the first protected one if the default is Sanctum's, for example. */
     public function guard(?string $name = null): GuardLogins
     {
         $name ??= in_array(auth()->getDefaultDriver(), $this->names()) ? auth()->getDefaultDriver() : $this->names()[0];
 
-        return $this->guards[$name] ??= new GuardLogins($this->records($name), $name, $this->names());
+        return $this->guards[$name] ??= new GuardLogins($this->records($name), $name, $this);
     }
 
     /** @return non-empty-list<string> */
@@ -55,17 +75,33 @@ final class Guards
         if (!in_array($guard, $this->names(), true) || !auth($guard) instanceof SessionGuard) {
             throw new LoginsException("the guard \"$guard\" must be a SessionGuard, and be among holdfast.guards.");
         }
-        $prefix = (string) config('holdfast.prefix');
-        if ($prefix === '' && !$this->isTest()) {
-            throw new LoginsException('set HOLDFAST_PREFIX to a prefix that only this application uses, as in shop:');
-        }
 
-        return new Records(
-            $this->connection ??= $this->connect(),
-            $guard === 'web' ? $prefix : "$prefix$guard:",
-            config('holdfast.limit'),
-            config('holdfast.lifetime'),
-        );
+        return app(Settings::class)->recordsOf($guard);
+    }
+
+    /**
+     * @internal
+     * @return list<GuardLogins> those whose provider has this user. Another may have a different one with the same ID.
+     */
+    public function of(Authenticatable $user): array
+    {
+        $provides = function (string $name) use ($user): bool {
+            $provider = auth($name)->getProvider();
+            if (!$provider instanceof EloquentUserProvider) {
+                return get_debug_type($provider->retrieveById($user->getAuthIdentifier())) === get_debug_type($user);
+            }
+            $model = $provider->createModel();
+
+            return $user instanceof $model && $user->getTable() === $model->getTable();
+        };
+
+        return array_map($this->guard(...), array_values(array_filter($this->names(), $provides)));
+    }
+
+    /** @internal Whether a request with a session is running. */
+    public function isServing(): bool
+    {
+        return $this->request !== null;
     }
 
     /** Serves a request whose session has been loaded. If this throws, Laravel does not save the session. */
@@ -78,7 +114,7 @@ final class Guards
             try {
                 $guards = array_map($this->guard(...), $this->names());
                 array_map(fn (GuardLogins $guard) => $guard->open(), $guards);
-            } catch (LoginsException $error) {
+            } catch (Throwable $error) {
                 // The error page must not find the user of a guard that has not been checked yet.
                 $request->session()->flush();
                 $request->cookies->replace();
@@ -86,6 +122,8 @@ final class Guards
             }
             $response = $next($request);
             array_map(fn (GuardLogins $guard) => $guard->settle(), $guards);
+            // The end of an impersonation can release the login of a guard that has already had its turn.
+            array_map(fn (GuardLogins $guard) => $guard->release(), [...$guards, ...$guards]);
 
             return $response;
         } finally {
@@ -100,21 +138,46 @@ final class Guards
         if ($this->request !== null && $isProtected) {
             $this->guard($event->guard)->handle($event);
         } elseif ($isProtected && $this->isRecalledWithoutSession($event)) {
-            unset($this->guards[$event->guard]);
-            $this->guard($event->guard)->handle($event);
+            $this->anew($event->guard)->handle($event);
+        } elseif ($isProtected && $event instanceof Authenticated) {
+            $this->checkOutside($event);
         } elseif ($event instanceof Login || $event instanceof Authenticated) {
+            $this->loggedInOutside = $event->user;
             $this->reportUnseen($event->guard, $isProtected);
         }
     }
 
-    public function passwordWasReset(object $user): void
+    /** @internal */
+    public function accountWasDeleted(Authenticatable $user): void
     {
-        foreach ($this->names() as $name) {
-            // Another guard may have a different user with the same ID.
-            $found = auth($name)->getProvider()->retrieveById($user->getAuthIdentifier());
-            if ($found !== null && $found::class === $user::class) {
-                $this->guard($name)->endAll($user->getAuthIdentifier());
-            }
+        foreach ($this->of($user) as $guard) {
+            $guard->accountWasDeleted($user, isDeferred: $this->isServing());
+        }
+    }
+
+    /** @return non-empty-list<GuardLogins> the default guard for an ID, and otherwise the user's own guards */
+    private function selectedBy(mixed $user): array
+    {
+        return $user instanceof Authenticatable
+            ? $this->of($user) ?: throw new LoginsException('no protected guard provides this ' . $user::class . '. '
+                . 'Name its guard with Logins::guard().')
+            : [$this->guard()];
+    }
+
+    /** A process without requests, such as a server for WebSockets, loads one session after another. */
+    private function anew(string $name): GuardLogins
+    {
+        $this->guards = [];
+
+        return $this->guard($name);
+    }
+
+    /** Checks a user whom the guard has found in a session that the package's middleware has not loaded. */
+    private function checkOutside(Authenticated $event): void
+    {
+        $id = session()->isStarted() ? session(auth($event->guard)->getName()) : null;
+        if ($id !== null && $id == $event->user->getAuthIdentifier() && $event->user !== $this->loggedInOutside) {
+            $this->anew($event->guard)->admitOutside($event->user);
         }
     }
 
@@ -145,31 +208,5 @@ final class Guards
             request()->cookies->remove($guard->getRecallerName());
             throw new LoginsException($problem);
         }
-    }
-
-    private function connect(): Connection
-    {
-        $url = (string) config($this->isTest() ? 'holdfast.test_url' : 'holdfast.url');
-        if ($url === StandIn::URL) {
-            return new StandIn(app()->isProduction(), $this->isTest() ? null : app('log'));
-        }
-        if ($url === '') {
-            // With the driver "database", this setting names an SQL connection.
-            $ofSessions = config('session.driver') === 'database' ? null : config('session.connection');
-            $name = config('holdfast.connection') ?? $ofSessions;
-
-            return new RedisConnection(fn () => app('redis')->connection($name)->client());
-        }
-        RedisConnection::checkUrl($url);
-        $timeouts = array_fill_keys(['timeout', 'read_timeout', 'read_write_timeout'], RedisConnection::TIMEOUT);
-        $server = ['url' => $url, 'port' => 6379, ...$timeouts];
-        $redis = new RedisManager(app(), config('database.redis.client', 'phpredis'), ['default' => $server]);
-
-        return new RedisConnection(fn () => $redis->resolve()->client());
-    }
-
-    private function isTest(): bool
-    {
-        return app()->runningUnitTests() && app()->runningInConsole();
     }
 }

@@ -21,6 +21,7 @@ final class HoldfastServiceProvider extends ServiceProvider
     public function register(): void
     {
         $this->mergeConfigFrom(self::CONFIG, 'holdfast');
+        $this->app->singleton(Settings::class);
         $this->app->scoped(Guards::class);
         // Another package may create the session driver before this one boots.
         if (config('holdfast.strict_redis')) {
@@ -50,9 +51,13 @@ final class HoldfastServiceProvider extends ServiceProvider
         ], function (object $event): void {
             app(Guards::class)->handle($event);
         });
-        $events->listen(function (Events\PasswordReset $event): void {
-            app(Guards::class)->passwordWasReset($event->user);
-        });
+        $events->subscribe(AccountEvents::class);
+        // Octane keeps only what the application has resolved before its first request.
+        $settings = app(Settings::class);
+        // PHP-FPM boots for each request, so there the warning accompanies each login instead.
+        if ($this->app->runningInConsole() && !$settings->isTest()) {
+            $this->app->booted(Tenants::report(...));
+        }
     }
 
     /** phpredis returns false for a command whose outcome is unknown, and Laravel would take that for a success. */

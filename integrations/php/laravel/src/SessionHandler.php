@@ -13,7 +13,7 @@ final class SessionHandler extends CacheBasedSessionHandler
     /** Replaces an ID that has no session, because a policy would refuse to save it. */
     public function read($sessionId): string
     {
-        $data = (string) $this->cache->get($sessionId, '');
+        $data = (string) $this->getCache()->get($sessionId, '');
         if ($data === '' && $sessionId === session()->getId()) {
             session()->setId(null);
         }

@@ -11,10 +11,11 @@ use Illuminate\Session\Middleware\StartSession as LaravelStartSession;
 /** Takes the place of Laravel's middleware, so that logins are checked wherever a route loads the session. */
 class StartSession extends LaravelStartSession
 {
-    protected function handleStatefulRequest(Request $request, $session, Closure $next): mixed
+    /** @return mixed a declared type would break the subclasses that copy Laravel's signature */
+    public function handle($request, Closure $next)
     {
-        $checked = fn (Request $request) => app(Guards::class)->around($request, $next);
-
-        return parent::handleStatefulRequest($request, $session, config('holdfast.logins') ? $checked : $next);
+        return parent::handle($request, fn (Request $request) => config('holdfast.logins') && $request->hasSession()
+            ? app(Guards::class)->around($request, $next)
+            : $next($request));
     }
 }

@@ -18,6 +18,8 @@ final class RedisConnection implements Connection
 {
     /** In seconds. It outlasts the proxy's timeout. */
     public const TIMEOUT = 10;
+    /** The commands whose second run has the same effect and reply. */
+    private const REPEATABLE = ['SESSION.CHECK', 'SESSION.CREATE', 'SESSION.LIST'];
 
     private ?object $client = null;
 
@@ -39,6 +41,7 @@ final class RedisConnection implements Connection
 
     public function send(array ...$commands): array
     {
+        [$isReused, $start] = [$this->client !== null, microtime(true)];
         try {
             $client = $this->client ??= ($this->connect)();
 
@@ -49,11 +52,18 @@ final class RedisConnection implements Connection
             throw $error;
         } catch (Throwable $error) {
             $explained = LoginsException::explaining($error->getMessage());
-            if (!$explained->isUnknownForm) {
-                $this->client = null;
-                $this->discard?->__invoke();
+            if ($explained->isUnknownForm) {
+                throw $explained;
             }
-            throw $explained;
+            $this->client = null;
+            $this->discard?->__invoke();
+            // A worker that outlives its requests learns only now that the proxy has closed its idle connection.
+            $isReply = preg_match('/^[A-Z]{3,} /', $error->getMessage());
+            $wasClosed = $isReused && !$isReply && microtime(true) - $start < 1;
+
+            return $wasClosed && in_array($commands[0][0], self::REPEATABLE, true)
+                ? $this->send(...$commands)
+                : throw $explained;
         }
     }
 

@@ -152,6 +152,11 @@ abstract class SessionLogins
         return Login::userOf($user);
     }
 
+    protected function address(): ?string
+    {
+        return $this->request()->getClientIp();
+    }
+
     /** Whether this request moves the session's expiry, and so that of its records. */
     protected function renewsSession(): bool
     {
@@ -268,10 +273,11 @@ abstract class SessionLogins
         $this->save($isNew);
     }
 
-    protected function logOut(): void
+    protected function logOut(string $reason = Reason::LOGOUT): void
     {
         $chain = $this->chain ?: $this->suspended;
-        $existed = $this->guarded(fn () => array_map($this->records->logOut(...), $chain));
+        $end = fn (Login $login) => $this->records->logOut($login, $reason);
+        $existed = $this->guarded(fn () => array_map($end, $chain));
         if (in_array(false, $existed, true)) {
             $this->ended = $chain;
         }
@@ -347,7 +353,7 @@ abstract class SessionLogins
 
     private function create(Login $login, int $ttl, ?Closure $account): Login
     {
-        [$agent, $address] = [$this->request()->headers->get('User-Agent'), $this->request()->getClientIp()];
+        [$agent, $address] = [$this->request()->headers->get('User-Agent'), $this->address()];
         $this->createdFor = $login->isImpersonation ? $this->createdFor : $ttl;
         $create = fn () => $this->records->create($login, $ttl, $agent, $address, $this->isMachine, $account);
 
@@ -398,7 +404,7 @@ abstract class SessionLogins
     {
         $ttl = $login->secret !== null && !$login->isImpersonation ? $this->createdFor : null;
 
-        return $this->records->check($login, $ttl, $this->request()->getClientIp(), !$this->renewsSession());
+        return $this->records->check($login, $ttl, $this->address(), !$this->renewsSession());
     }
 
     private function confirmed(): Login

@@ -193,6 +193,94 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         }
     }
 
+    public function testDeletedGuestDoesNotEndTheLoginThatReplacesIt(): void
+    {
+        Route::get('/replace/the/guest', function () {
+            $guest = Auth::user();
+            if (request('first')) $guest->delete();
+            Auth::loginUsingId(1);
+            if (!request('first')) $guest->delete();
+        })->middleware('web');
+        foreach (['', '?first=1'] as $query) {
+            User::open(2, 'guest');
+            $this->visit('desk', '/logout');
+            $this->visit('desk', '/login/guest?password=secret');
+            $this->visit('desk', "/replace/the/guest$query")->assertOk();
+            $this->assertSame('ann', $this->visit('desk', '/')['user']);
+        }
+    }
+
+    public function testSecondFactorOfFortifyIsProof(): void
+    {
+        Route::get('/the/second/factor', function () {
+            event('Laravel\Fortify\Events\ValidTwoFactorAuthenticationCodeProvided', (object) ['user' => User::find(1)]);
+            Auth::loginUsingId(1);
+        })->middleware('web');
+        $this->visit('desk', '/login/root?password=secret&guard=admin');
+        $this->visit('desk', '/the/second/factor')->assertOk();
+        $this->visit('laptop', '/end-all/1?guard=admin')->assertOk();
+        $this->assertSame(['ann', null], $this->usersOf('desk'));
+    }
+
+    public function testSameUserInTwoGuardsIsNoImpersonation(): void
+    {
+        config(['auth.guards.admin.provider' => 'users']);
+        $this->visit('desk', '/login/ann?password=secret&guard=admin');
+        $this->visit('desk', '/become/ann')->assertOk();
+        $this->assertSame(['device'], array_column(Logins::guard('web')->devicesOf(1), 'kind'));
+    }
+
+    public function testImpersonationFollowsItsAdministratorsNewSecretAndLogout(): void
+    {
+        $this->visit('desk', '/login/root?password=secret&guard=admin');
+        $this->visit('desk', '/become/ann');
+        $this->visit('desk', '/others?guard=admin')->assertOk();
+        $this->assertSame(['ann', 'root'], $this->usersOf('desk'));
+        Route::get('/log/out/admin', fn () => auth('admin')->logout())->middleware('web');
+        $this->visit('desk', '/log/out/admin')->assertOk();
+        $this->assertSame([null, null], $this->usersOf('desk'));
+    }
+
+    public function testLogoutFromImpersonationEndsItsAbsentAdministrator(): void
+    {
+        $this->visit('desk', '/login/root?password=secret&guard=admin');
+        $this->visit('desk', '/become/ann?quiet=1');
+        $this->visit('desk', '/logout');
+        $this->assertSame([[], []], [Logins::devicesOf(User::find(1)), Logins::devicesOf(Admin::find(1))]);
+    }
+
+    public function testTenantThatIsSelectedAfterTheSessionHasStarted(): void
+    {
+        Logins::userUsing(fn (User $user) => (config('tenant') ?? throw new LogicException('no tenant')) . ":$user->id");
+        Route::get('/of/tenant/{name}', function (string $name) {
+            config(['tenant' => $name]);
+            if (request('in')) Auth::loginUsingId(1, true);
+            return ['user' => Auth::user()?->name];
+        })->middleware('web');
+        $userAt = function (string $path) {
+            config(['tenant' => null]);
+            return $this->visit('desk', "/of/tenant/$path")->assertOk()['user'];
+        };
+        $this->assertSame(['ann', 'ann'], [$userAt('north?in=1'), $userAt('north')]);
+        unset($this->jars['desk']['laravel_session']);
+        $this->assertSame('ann', $userAt('north'));
+        // The stand-in admits every login without a secret.
+        if (env('HOLDFAST_TEST_URL')) $this->assertNull($userAt('south'));
+    }
+
+    public function testTenantLibraryWithoutFunctionIsReported(): void
+    {
+        class_alias(Admin::class, 'Stancl\Tenancy\Tenancy');
+        $warnings = [];
+        app('log')->listen(function ($event) use (&$warnings) {
+            $warnings[] = strtok(substr($event->message, strlen('Holdfast: ')), ' ');
+        });
+        $this->visit('desk', '/login/ann?password=secret');
+        Logins::userUsing(fn (User $user) => "north:$user->id");
+        $this->visit('laptop', '/login/ann?password=secret');
+        $this->assertSame(['stancl/tenancy'], $warnings);
+    }
+
     public function testWrongLimit(): void
     {
         config(['holdfast.limit' => 'two']);

@@ -11,7 +11,7 @@ use Illuminate\Contracts;
 use Illuminate\Foundation\Bootstrap\{LoadConfiguration, RegisterProviders};
 use Illuminate\Support\Facades\View;
 
-foreach (['bootstrap/cache', 'storage/views'] as $folder) is_dir($folder) || @mkdir($folder, recursive: true);
+foreach (['bootstrap/cache', 'storage/views', 'storage/sessions'] as $folder) is_dir($folder) || @mkdir($folder, recursive: true);
 $entries = fn (string $file) => file_exists($file) ? eval('return [' . file_get_contents($file) . '];') : [];
 
 $app = new Illuminate\Foundation\Application(getcwd());
@@ -27,6 +27,7 @@ $app->afterBootstrapping(LoadConfiguration::class, function () use ($entries) {
             'guards' => [
                 'web' => ['driver' => 'session', 'provider' => 'users'],
                 'admin' => ['driver' => 'session', 'provider' => 'admins'],
+                'api' => ['driver' => 'bearer'],
             ],
             'providers' => [
                 'users' => ['driver' => 'eloquent', 'model' => User::class],
@@ -55,6 +56,7 @@ $app->afterBootstrapping(LoadConfiguration::class, function () use ($entries) {
         'logging' => ['default' => 'errors', 'channels' => ['errors' => ['driver' => 'errorlog']]],
         'session' => [
             'driver' => env('SESSION_DRIVER'),
+            'files' => getcwd() . '/storage/sessions',
             'store' => env('SESSION_STORE'),
             'lifetime' => env('LIFETIME_S', 7200) / 60,
             'expire_on_close' => false,
@@ -72,6 +74,10 @@ $app->booted(function () {
     // A package can create the session driver before the application boots.
     app('session.store');
     if (file_exists('boot.php')) require getcwd() . '/boot.php';
+    if (env('TENANT')) {
+        require getcwd() . '/tenants.php';
+        Holdfast\Laravel\Logins::limitUsing(fn (User $user) => env('LIMIT'));
+    }
     View::addExtension('html', 'blade');
     require __DIR__ . '/routes.php';
 });

@@ -4,6 +4,12 @@ use Illuminate\Auth\Middleware as Auth;
 use Illuminate\Support\Facades\DB;
 use Symfony\Component\HttpKernel\Exception\HttpExceptionInterface;
 
+/** As in stancl/tenancy. */
+function tenant(string $field): string
+{
+    return env('TENANT');
+}
+
 class User extends Illuminate\Foundation\Auth\User
 {
     public $incrementing = false;
@@ -61,6 +67,7 @@ class Handler extends Illuminate\Foundation\Exceptions\Handler
         $status = match (true) {
             $error instanceof HttpExceptionInterface => $error->getStatusCode(),
             $error instanceof AuthenticationException => 401,
+            $error instanceof Illuminate\Session\TokenMismatchException => 419,
             default => 500,
         };
         $user = rescue(fn () => auth('web')->user()?->name, report: false);

@@ -1,11 +1,24 @@
 <?php
 // The routes of ../../README.md. With `?guard=admin`, they use the second guard.
 use Holdfast\Laravel\Logins;
+use Illuminate\Auth\Events\{PasswordReset, Registered};
 use Illuminate\Support\Facades\{Auth, Cache, Route};
 
-Route::get('/register/{name}', fn (string $name) => ['id' => User::open(random_int(1, 2 ** 48), $name)->id]);
+Route::get('/register/{name}', fn (string $name) => [
+    'id' => (request('guard') ? Admin::class : User::class)::open(request('id', random_int(1, 2 ** 48)), $name)->id,
+]);
 Route::get('/count/{name}', fn (string $name) => (string) Cache::increment($name));
 Route::get('/lock', fn () => Cache::lock(getenv('HELD_URL'), 10)->block(60, fn () => file_get_contents(getenv('HELD_URL'))));
+Route::get('/outside', function () {
+    session()->setId(request()->cookie(session()->getName()));
+    session()->start();
+    return ['user' => Auth::user()?->name];
+})->middleware(Illuminate\Cookie\Middleware\EncryptCookies::class);
+
+$updateProfile = fn () => [Auth::user()->update(request('password') ? ['password' => bcrypt(request('password'))] : ['remember_token' => uniqid()])];
+Auth::viaRequest('bearer', fn () => User::named(request()->bearerToken()));
+Route::get('/api/profile', $updateProfile)->middleware('auth:api');
+Route::post('/profile', $updateProfile)->middleware(['web', 'auth']);
 
 Route::middleware('web')->group(function () {
     if (file_exists('devices.php')) require getcwd() . '/devices.php';
@@ -15,6 +28,7 @@ Route::middleware('web')->group(function () {
 
     Route::get('/{action?}/{word?}', function (string $action = '', string $word = '') {
         Auth::shouldUse(request('guard', 'web'));
+        if (request('days')) config(['session.lifetime' => request('days') * 1440]);
         $user = $action === 'keep' ? null : Auth::user();
         $page = ['user' => $user?->name, 'cart' => session('cart'), 'values' => [session('cart')], 'message' => session('message')];
         if (request('gate')) file_get_contents(request('gate'));
@@ -58,7 +72,44 @@ Route::middleware('web')->group(function () {
                 // Laravel's manual has both ways. The new login replaces a "remember me" cookie that depends on the password.
                 env('LOGS_OUT_OTHERS') ? Auth::logoutOtherDevices($word) : Auth::login($user, request()->hasCookie(Auth::getRecallerName()));
                 break;
+            case 'sso':
+                Auth::login($user = User::named($word));
+                require getcwd() . '/authenticated.php';
+                break;
+            case 'sign-up':
+                event(new Registered($user = User::named($word)));
+                Auth::login($user);
+                break;
+            case 'streamed':
+                Auth::login(User::named($word));
+                return response()->stream(function () {
+                    echo 'start';
+                    flush();
+                    echo 'end';
+                });
+            case 'reset':
+                event(new PasswordReset(tap(User::named($word))->update(['password' => bcrypt('another')])));
+                break;
+            case 'remove':
+                User::named($word)->delete();
+                break;
+            case 'invalidate':
+                session()->invalidate();
+                break;
+            case 'become':
+                session(['administrator' => auth('admin')->id() ?? abort(401)]);
+                if (!request('quiet')) return [Auth::login(User::named($word), request()->boolean('remember'))];
+                session()->forget(auth('admin')->getName());
+                session([Auth::getName() => User::named($word)->id]);
+                break;
+            case 'leave':
+                $id = session()->pull('administrator') ?? abort(401);
+                if (!request('quiet')) return [Auth::logoutCurrentDevice(), auth('admin')->loginUsingId($id)->name];
+                session()->forget(Auth::getName());
+                session([auth('admin')->getName() => $id]);
+                break;
             case 'impersonate':
+                abort_if(request('password') && !Auth::validate(['name' => $user->name, 'password' => request('password')]), 403);
                 session(['administrator' => $user->id]);
                 Auth::login(User::named($word));
                 break;
