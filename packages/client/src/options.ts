@@ -13,8 +13,8 @@ export interface ClientOptions {
    */
   readonly nodes: string | readonly string[];
   /**
-   * Pick one of `nodes` at random, and return to it after a fault, so that many clients spread their reads. Nodes on
-   * loopback come first, and much more distant ones are avoided. Default false: try `nodes` in the given order.
+   * Use the nearest of `nodes`, and return to it after a fault. Among equally near ones, prefer one on loopback, or else
+   * pick one at random, so that many clients spread their reads. Default false: try `nodes` in the given order.
    */
   readonly spread?: boolean | undefined;
   /** Default request timeout in milliseconds. Default 5,000, or more if the nodes have a longer `--election-timeout`. */

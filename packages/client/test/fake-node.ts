@@ -34,6 +34,7 @@ import {
 import { type Channel, createHost, type Host } from '@holdfast/transport';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { setTimeout } from '../../transport/src/timers.ts';
+import { pingRequest } from '../src/connections/probes.ts';
 import { Client, type ClientOptions } from '../src/index.ts';
 
 /** A request as the node got it. */
@@ -154,6 +155,10 @@ export class FakeNode {
         ? (decodeCommandBody(operationCode, body) as ClientCommand)
         : decodeQuery(operationCode, body);
       const got = { request, wire, hello, frame, channel };
+      if (wire.number === pingRequest.number) {
+        if (!this.isDead(channel)) this.answer(got, { answer: { items: [] } });
+        continue;
+      }
       const isProbe = wire.number === 0;
       if (isProbe) this.probes += 1;
       else this.got.push(got);

@@ -255,7 +255,12 @@ describe('the choice of a node', () => {
       one.refusal = undefined;
       await sendUntil(
         (id) => client.get(id),
-        () => one.probes > 3,
+        () => one.hellos.length > 1 && one.channels.size === 0,
+      );
+      const before = two.got.length;
+      await sendUntil(
+        (id) => client.get(id),
+        () => two.got.length > before + 200,
       );
       assert.equal(one.got.length, 0);
     }));

@@ -64,7 +64,7 @@ export function proxyCommand(io: Io): Command {
       `nodes to connect to, as HOST:PORT; the others are discovered (default ${DEFAULT_NODE})`,
       nodesOption,
     )
-    .option('--no-spread', 'try the nodes in the given order (default: pick one at random, so that proxies spread)')
+    .option('--no-spread', 'try the nodes in the given order (default: pick one of the nearest at random)')
     .option(
       '--redis <address>',
       `listen address for Redis clients: HOST:PORT, or the path of a Unix socket (default ${DEFAULT_REDIS})`,

@@ -10,13 +10,11 @@ import {
   type Extensions,
   encodeCancel,
   encodeIdentify,
-  encodeQuery,
   encodeRequestFrame,
   type Failure,
   frameKind,
   legacyLimits,
   limits,
-  operationCodes,
   problemOf,
   REQUEST_HEAD_BYTES,
   RequestError,
@@ -35,6 +33,7 @@ import type { OpenRequest } from '../requests/open-request.ts';
 import type { ClientClock, Environment } from '../runtime/environment.ts';
 import type { Epochs } from './epochs.ts';
 import { handshake } from './handshake.ts';
+import { Probe, pingRequest, probeRequest } from './probes.ts';
 
 const CLIENT_PROTOCOL = '/holdfast/client/1';
 /** Frames are split at this size, so that the node can reply before the last request has arrived. */
@@ -65,24 +64,6 @@ export interface ConnectionOptions {
   readonly events: ConnectionEvents;
   /** Extra fields to send in the handshake. */
   readonly extensions?: Extensions | undefined;
-}
-
-/** The request number reserved for health probes. */
-const PROBE_NUMBER = 0;
-/** The cheapest linearizable read. Every access role permits it. */
-const probeRequest: WireRequest = {
-  number: PROBE_NUMBER,
-  operationCode: operationCodes.time,
-  timeoutMs: timeouts.client.probeMs,
-  sequence: 0,
-  lowestUnanswered: 0,
-  body: encodeQuery({ type: 'time' }),
-};
-
-interface Probe {
-  readonly sentAtMs: number;
-  readonly result: Promise<boolean>;
-  readonly resolve: (isServed: boolean) => void;
 }
 
 /** A channel to one node, after a successful handshake. */
@@ -127,6 +108,7 @@ export class Connection {
   #inFlightBytes = 0;
   #lastNumber = 0;
   #probe: Probe | undefined;
+  #ping: Probe | undefined;
 
   /**
    * Dials a node and performs the handshake.
@@ -313,14 +295,15 @@ export class Connection {
   /** Resolves to whether the node can serve a linearizable read. Callers share a probe that is in flight. */
   probe(): Promise<boolean> {
     if (this.hasEnded || (this.draining && this.#inFlight.size === 0)) return Promise.resolve(false);
-    if (this.#probe !== undefined) return this.#probe.result;
-    let resolve: Probe['resolve'] = () => {};
-    const result = new Promise<boolean>((given) => {
-      resolve = given;
-    });
-    this.#probe = { sentAtMs: this.#clock.monotonicMs(), result, resolve };
-    this.#channel.send(...encodeRequestFrame([probeRequest]));
-    return result;
+    this.#probe ??= new Probe(this.#channel, probeRequest, this.#clock.monotonicMs());
+    return this.#probe.result;
+  }
+
+  /** Resolves to whether the node has answered, and lowers `liveness.shortestMs`. Callers share a ping that is in flight. */
+  ping(): Promise<boolean> {
+    if (this.draining) return Promise.resolve(false);
+    this.#ping ??= new Probe(this.#channel, pingRequest, this.#clock.monotonicMs());
+    return this.#ping.result;
   }
 
   /** Announces the client ID for later writes. Returns false if changing the ID requires a new connection. */
@@ -376,8 +359,9 @@ export class Connection {
 
   #nextNumber(): number {
     do {
-      this.#lastNumber = (this.#lastNumber + 1) >>> 0;
-    } while (this.#lastNumber === PROBE_NUMBER || this.#inFlight.has(this.#lastNumber));
+      // Skips the reserved numbers, which are the lowest and the highest.
+      this.#lastNumber = (this.#lastNumber % (pingRequest.number - 1)) + 1;
+    } while (this.#inFlight.has(this.#lastNumber));
     return this.#lastNumber;
   }
 
@@ -415,7 +399,13 @@ export class Connection {
       }
       for (const reply of decodeReplyFrame(frame)) {
         const failure = reply.ok ? undefined : reply.failure;
-        if (reply.number === PROBE_NUMBER) {
+        if (reply.number === pingRequest.number) {
+          if (this.#ping !== undefined) liveness.onPingReply(this.#ping.sentAtMs);
+          this.#ping?.resolve(true);
+          this.#ping = undefined;
+          continue;
+        }
+        if (reply.number === probeRequest.number) {
           this.#probe?.resolve(liveness.onProbeReply(this.#probe.sentAtMs, failure));
           this.#probe = undefined;
           continue;
@@ -453,6 +443,7 @@ export class Connection {
     this.draining = true;
     this.#arrivals?.stop();
     this.#probe?.resolve(false);
+    this.#ping?.resolve(false);
     const requests = [...this.#inFlight.values()];
     for (const request of requests) this.#untrack(request);
     this.#events.onLost(this, requests, failure);

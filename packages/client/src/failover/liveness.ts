@@ -107,6 +107,11 @@ export class Liveness {
     return failure?.code !== 'OVERLOADED';
   }
 
+  /** A node answers a ping even without a quorum, so the reply shows only its distance, and not its health. */
+  onPingReply(sentAtMs: number): void {
+    this.shortestMs = Math.min(this.shortestMs, this.heardAtMs - sentAtMs);
+  }
+
   /**
    * Called after this process was paused, to delay or cancel the verdict that the node lags. To a process that is short
    * of CPU, every node seems slow, and dialling others would cost even more CPU. Occasional pauses only postpone

@@ -1,4 +1,5 @@
 import { Epochs } from '../connections/epochs.ts';
+import { Distance } from './distances.ts';
 import { isOnLoopback } from './node-addresses.ts';
 
 /** The limit for addresses learned from the cluster, in addition to the configured ones. */
@@ -13,17 +14,43 @@ interface KnownNode {
   readonly isLocal: boolean;
   /** Breaks ties between nodes: random if `spreads` is true, and otherwise 0, which keeps the given order. */
   readonly randomRank: number;
+  /** Measured only if `spreads` is true. */
+  readonly distance: Distance;
   /** When the node was last found unsuitable, for example failed, slow or full. Undefined if found healthy since. */
   avoidedAtMs: number | undefined;
 }
 
-/** The order among healthy nodes. It is fixed, so after a fault all clients return to the nodes that they used before. */
+/**
+ * The order among healthy nodes at similar distances. It is fixed, so after a fault all clients return to the nodes that
+ * they used before.
+ */
 function byPreference(a: KnownNode, b: KnownNode): number {
   return (
     Number(b.isConfigured) - Number(a.isConfigured) ||
     Number(b.isLocal) - Number(a.isLocal) ||
     a.randomRank - b.randomRank
   );
+}
+
+/**
+ * Orders nodes by preference, except that a node comes after any that is clearly nearer. Configured nodes stay ahead of
+ * the others.
+ * @param previous the nodes in their order so far
+ */
+function ordered(previous: readonly KnownNode[]): KnownNode[] {
+  const left = previous.toSorted(byPreference);
+  const isOutranked = (node: KnownNode): boolean =>
+    left.some(
+      (other) =>
+        other.isConfigured === node.isConfigured &&
+        node.distance.isClearlyFurtherThan(other.distance, previous.indexOf(node) > previous.indexOf(other)),
+    );
+  const order: KnownNode[] = [];
+  while (left.length > 0) {
+    const next = left.findIndex((node) => !isOutranked(node));
+    order.push(...left.splice(next, 1));
+  }
+  return order;
 }
 
 /** Healthy nodes come first, and the one that has failed most recently comes last. */
@@ -73,6 +100,16 @@ export class NodeList {
     return this.#find(address)?.isConfigured === true;
   }
 
+  isDistanceDue(address: string, nowMs: number, stepMs: number): boolean {
+    return this.#find(address)?.distance.isDue(nowMs, stepMs) === true;
+  }
+
+  /** Takes measurements that were made together, and reorders the nodes. */
+  addDistances(roundTripsMs: ReadonlyMap<string, number>, nowMs: number): void {
+    for (const [address, roundTripMs] of roundTripsMs) this.#find(address)?.distance.add(roundTripMs, nowMs);
+    this.#nodes = ordered(this.#nodes);
+  }
+
   isAvoidedSince(address: string, sinceMs: number): boolean {
     return (this.#find(address)?.avoidedAtMs ?? Number.NEGATIVE_INFINITY) >= sinceMs;
   }
@@ -111,8 +148,9 @@ export class NodeList {
       isConfigured,
       isLocal,
       randomRank: this.#random?.() ?? 0,
+      distance: new Distance(),
       avoidedAtMs: undefined,
     });
-    this.#nodes.sort(byPreference);
+    this.#nodes = ordered(this.#nodes);
   }
 }
