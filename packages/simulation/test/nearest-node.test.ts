@@ -47,7 +47,7 @@ describe('nine proxies in three zones, in virtual time,', function () {
 
   async function assertTwoRoundTrips(): Promise<void> {
     const roundTrips: number[] = [];
-    for (const isDue of [false]) {
+    for (const isDue of [false, true]) {
       for (const proxy of fleet.proxies.keys()) roundTrips.push(await roundTripsOfPage(proxy, isDue));
     }
     assert.ok(Math.max(...roundTrips) <= 2.2, roundTrips.map((each) => each.toFixed(2)).join(' '));
