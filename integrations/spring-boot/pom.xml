@@ -9,7 +9,7 @@
   <groupId>holdfast</groupId>
   <artifactId>holdfast-spring-boot-starter</artifactId>
   <version>0.11.0</version>
-  <description>Final logouts, logging out everywhere and a list of devices for Spring Security, on Spring Boot 4</description>
+  <description>Final logouts, logging out everywhere and a list of devices for Spring Security, on Spring Boot 3.5 and 4</description>
   <licenses>
     <license>
       <name>MIT</name>

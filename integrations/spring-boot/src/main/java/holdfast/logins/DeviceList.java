@@ -62,8 +62,9 @@ final class DeviceList {
     var kind = id.startsWith("t") ? Device.Kind.TRANSITION
         : id.startsWith("i") ? Device.Kind.IMPERSONATION : Device.Kind.DEVICE;
     var details = detailsOf(textOf(row.get(3)));
-    // An older proxy reports no state.
+    // An older proxy reports no state and no addresses.
     var state = row.size() > 5 ? textOf(row.get(5)) : "";
+    List<?> addresses = row.size() > 6 && row.get(6) instanceof List<?> list ? list : List.of();
     return new Device(
         id,
         kind,
@@ -75,7 +76,8 @@ final class DeviceList {
         id.equals(currentId),
         state.equals("pending"),
         state.equals("machine"),
-        count);
+        count,
+        addresses.stream().map(DeviceList::textOf).toList());
   }
 
   private static boolean isUsed(Device device) {

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The bean that lists and ends devices. Users are the names of Spring Security's principals.
+ * The bean that lists and ends devices. A user is the result of {@link LoginUserId}, or else a principal's name.
  *
  * <p>A method that needs a login throws InsufficientAuthenticationException without one, as {@link #end} and
  * {@link #endOthers} also do unless {@link #isConfirmed}. Spring Security then shows its login form. A failed command
@@ -13,14 +13,16 @@ import java.util.List;
  */
 public class HoldfastLogins {
   private final Records records;
+  private final Users users;
 
-  HoldfastLogins(Records records) {
+  HoldfastLogins(Records records, Users users) {
     this.records = records;
+    this.users = users;
   }
 
   /** Lists the devices of the request's user, oldest first. */
   public List<Device> devices(HttpServletRequest request) {
-    return of(request).devices();
+    return devicesIn(request).list();
   }
 
   /** Lists any user's devices, as for an administrator's page. */
@@ -30,29 +32,39 @@ public class HoldfastLogins {
 
   /** Logs out one device of the request's user. Returns false if the user has no device with this ID. */
   public boolean end(HttpServletRequest request, String id) {
-    return of(request).end(id);
+    return devicesIn(request).end(id);
   }
 
   /** Logs out the user's other devices, and all copies of this one's cookies. Returns the number of those devices. */
   public long endOthers(HttpServletRequest request) {
-    return of(request).endOthers();
+    return endOthers(request, Reasons.OTHER_DEVICE);
+  }
+
+  /** Does the same with a reason for the history, such as "password-change". */
+  public long endOthers(HttpServletRequest request, String reason) {
+    return devicesIn(request).endOthers(reason);
   }
 
   /** Logs out any user everywhere in this application, as after a password reset. Returns the number of devices. */
   public long endAll(String user) {
+    return endAll(user, Reasons.APPLICATION);
+  }
+
+  /** Does the same with a reason for the history, such as "password-change" or "account-deleted". */
+  public long endAll(String user, String reason) {
     var logins = LoginsFilter.current();
-    if (logins != null) logins.beforeEndAll(user);
-    return records.endAll(user);
+    if (logins != null) logins.chain.beforeEndAll(user);
+    return records.endAll(user, reason);
   }
 
   /** Whether the user has logged in with credentials, or confirmed them, in the last ten minutes. */
   public boolean isConfirmed(HttpServletRequest request) {
-    return of(request).isConfirmed();
+    return devicesIn(request).isConfirmed();
   }
 
   /** Notes that the application has just checked the user's password. */
   public void confirm(HttpServletRequest request) {
-    of(request).confirm();
+    devicesIn(request).confirm();
   }
 
   /**
@@ -65,12 +77,24 @@ public class HoldfastLogins {
 
   /** Call this before the login of a program that returns its cookies. The limit on devices does not count it. */
   public void markAsMachine(HttpServletRequest request) {
-    of(request).markAsMachine();
+    of(request).chain.markAsMachine();
   }
 
   /** Keeps these users' logins from before the starter valid for a time, and returns their number. It runs once. */
   public long beginTransition(Iterable<String> users, Duration lifetime) {
-    return records.beginTransition(users, lifetime);
+    return records.beginTransition(users, lifetime, null);
+  }
+
+  /** Does the same once for each tenant. The users are the IDs that {@link LoginUserId} returns. */
+  public long beginTransition(Iterable<String> users, Duration lifetime, String tenant) {
+    if (tenant.isEmpty() || this.users.ids() == null) {
+      throw new LoginsException("a tenant's transition needs its name, and a bean LoginUserId that names its users.");
+    }
+    return records.beginTransition(users, lifetime, tenant);
+  }
+
+  private OwnDevices devicesIn(HttpServletRequest request) {
+    return new OwnDevices(of(request), records);
   }
 
   private static RequestLogins of(HttpServletRequest request) {

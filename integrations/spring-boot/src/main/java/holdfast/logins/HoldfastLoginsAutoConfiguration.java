@@ -3,28 +3,28 @@ package holdfast.logins;
 import java.util.Map;
 import org.apache.commons.logging.LogFactory;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.data.redis.autoconfigure.ClientResourcesBuilderCustomizer;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.security.authentication.event.InteractiveAuthenticationSuccessEvent;
-import org.springframework.security.config.Customizer;
-import org.springframework.security.config.annotation.web.builders.HttpSecurity;
-import org.springframework.security.config.annotation.web.configurers.LogoutConfigurer;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.web.SecurityFilterChain;
@@ -33,13 +33,16 @@ import org.springframework.session.config.SessionRepositoryCustomizer;
 import org.springframework.session.data.redis.RedisIndexedSessionRepository;
 import org.springframework.session.data.redis.RedisSessionMapper;
 import org.springframework.session.data.redis.RedisSessionRepository;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Applies the starter to all security filter chains of an application. */
 @AutoConfiguration
 @EnableConfigurationProperties(HoldfastLoginsProperties.class)
+@Import(Reconnection.class)
 public class HoldfastLoginsAutoConfiguration {
   private static final String TEST_PROPERTY = "org.springframework.boot.test.context.SpringBootTestContextBootstrapper";
+  private static final String TENANT_RESOLVER = "org.hibernate.context.spi.CurrentTenantIdentifierResolver";
 
   @Bean
   @Lazy(false)
@@ -62,13 +65,38 @@ public class HoldfastLoginsAutoConfiguration {
   }
 
   @Bean
-  HoldfastLogins holdfastLogins(Records records) {
-    return new HoldfastLogins(records);
+  Users holdfastUsers(HoldfastLoginsProperties properties, ApplicationContext context) {
+    // Looked up at each call, because such a bean may depend on a service that uses HoldfastLogins.
+    var ids = SingletonSupplier.of(() -> context.getBean(LoginUserId.class));
+    var limits = SingletonSupplier.of(() -> context.getBean(LoginLimit.class));
+    boolean hasIds = has(context, LoginUserId.class);
+    if (!hasIds && hasTenants(context)) {
+      LogFactory.getLog(HoldfastLogins.class).warn("Holdfast logins: this application has tenants. Declare a bean"
+          + " LoginUserId, or two tenants' users with the same name see and end each other's devices.");
+    }
+    return new Users(
+        hasIds ? user -> ids.obtain().of(user) : null,
+        has(context, LoginLimit.class) ? user -> limits.obtain().of(user) : user -> properties.limit());
+  }
+
+  @Bean
+  HoldfastLogins holdfastLogins(Records records, Users users) {
+    return new HoldfastLogins(records, users);
   }
 
   @Bean
   TransitionCommand holdfastTransitionCommand(HoldfastLogins logins, ApplicationContext context) {
     return new TransitionCommand(logins, context);
+  }
+
+  private static boolean has(ApplicationContext context, Class<?> type) {
+    return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, type, true, false).length > 0;
+  }
+
+  private static boolean hasTenants(ApplicationContext context) {
+    var loader = context.getClassLoader();
+    return ClassUtils.isPresent(TENANT_RESOLVER, loader)
+        && has(context, ClassUtils.resolveClassName(TENANT_RESOLVER, loader));
   }
 
   private static Server standIn(Environment environment) {
@@ -79,17 +107,6 @@ public class HoldfastLoginsAutoConfiguration {
       LogFactory.getLog(HoldfastLogins.class).warn("Holdfast logins: the URL is memory://, so no login is protected.");
     }
     return new StandIn();
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = "io.lettuce.core.RedisClient", value = ClientResourcesBuilderCustomizer.class)
-  static class Reconnection {
-    /** It runs first, so that the application's own customizer prevails. */
-    @Bean
-    @Order(Ordered.HIGHEST_PRECEDENCE)
-    ClientResourcesBuilderCustomizer holdfastReconnectDelay() {
-      return resources -> resources.reconnectDelay(RedisServer.Lettuce.RECONNECT_DELAY);
-    }
   }
 
   /**
@@ -120,12 +137,21 @@ public class HoldfastLoginsAutoConfiguration {
   @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
   static class Servlets {
     @Bean
+    static SessionLimits holdfastSessionLimits(BeanFactory beans) {
+      return new SessionLimits(beans);
+    }
+
+    @Bean
     FilterRegistrationBean<LoginsFilter> holdfastLoginsFilter(
         Records records,
+        Users users,
+        SessionLimits limits,
         ObjectProvider<SecurityContextHolderStrategy> holder,
         ObjectProvider<SecurityFilterChain> chains) {
       return new LoginsFilter(
           records,
+          users,
+          limits,
           SingletonSupplier.of(() -> holder.getIfUnique(SecurityContextHolder::getContextHolderStrategy)),
           SingletonSupplier.of(() -> RememberMe.allOf(chains.orderedStream()))).registration();
     }
@@ -146,13 +172,9 @@ public class HoldfastLoginsAutoConfiguration {
       };
     }
 
-    /** The handler runs before the session is deleted, and also for a remembered device whose session has expired. */
     @Bean
-    Customizer<LogoutConfigurer<HttpSecurity>> holdfastLogout() {
-      return logout -> logout.addLogoutHandler((request, response, authentication) -> {
-        var logins = LoginsFilter.loginsOf(request);
-        if (logins != null) logins.logOut();
-      });
+    SmartInitializingSingleton holdfastStartupCheck(FilterRegistrationBean<LoginsFilter> holdfastLoginsFilter) {
+      return holdfastLoginsFilter.getFilter()::checkAtStartup;
     }
   }
 

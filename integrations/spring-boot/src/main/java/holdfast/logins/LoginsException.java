@@ -7,4 +7,8 @@ public class LoginsException extends RuntimeException {
   LoginsException(String problem) {
     super("Holdfast logins: " + problem);
   }
+
+  LoginsException(String problem, Throwable cause) {
+    super("Holdfast logins: " + problem, cause);
+  }
 }

@@ -12,6 +12,7 @@ import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -31,21 +32,34 @@ final class LoginsFilter implements Filter {
   private static final int ORDER = Ordered.HIGHEST_PRECEDENCE + 100;
 
   private final Records records;
+  private final Users users;
+  private final SessionLimits limits;
   private final Supplier<SecurityContextHolderStrategy> holder;
   private final Supplier<List<RememberMe>> rememberMes;
   private final AtomicBoolean hasReported = new AtomicBoolean();
 
   LoginsFilter(
-      Records records, Supplier<SecurityContextHolderStrategy> holder, Supplier<List<RememberMe>> rememberMes) {
+      Records records,
+      Users users,
+      SessionLimits limits,
+      Supplier<SecurityContextHolderStrategy> holder,
+      Supplier<List<RememberMe>> rememberMes) {
     this.records = records;
+    this.users = users;
+    this.limits = limits;
     this.holder = holder;
     this.rememberMes = rememberMes;
+  }
+
+  /** Inspects the application's "remember me" services. */
+  void checkAtStartup() {
+    rememberMes.get();
   }
 
   FilterRegistrationBean<LoginsFilter> registration() {
     var registration = new FilterRegistrationBean<>(this);
     registration.setOrder(ORDER);
-    registration.setDispatcherTypes(DispatcherType.REQUEST, DispatcherType.ERROR, DispatcherType.ASYNC);
+    registration.setDispatcherTypes(EnumSet.allOf(DispatcherType.class));
     return registration;
   }
 
@@ -70,10 +84,16 @@ final class LoginsFilter implements Filter {
       throws IOException, ServletException {
     var request = (HttpServletRequest) servletRequest;
     var response = (HttpServletResponse) servletResponse;
-    // An error page and an asynchronous result pass through the filters again.
     var logins = loginsOf(request);
+    if (logins != null && logins == CURRENT.get()) {
+      // A forward or an include runs within the dispatch that is already watched.
+      logins.onForward();
+      chain.doFilter(request, response);
+      return;
+    }
+    // An error page and an asynchronous result pass through the filters again.
     if (logins == null) {
-      logins = new RequestLogins(request, response, records, holder.get(), rememberMes.get());
+      logins = new RequestLogins(request, response, records, users, holder.get(), rememberMes.get());
       request.setAttribute(ATTRIBUTE, logins);
       logins.admit();
     }
@@ -87,6 +107,7 @@ final class LoginsFilter implements Filter {
       CURRENT.remove();
       logins.settle();
     }
+    limits.track(request, logins.session.state());
     if (logins.hasUnsavedLogin()) reportUnseenLogin();
   }
 
@@ -106,19 +127,19 @@ final class LoginsFilter implements Filter {
     @Override
     public @Nullable HttpSession getSession(boolean create) {
       var session = super.getSession(create);
-      if (session == null || session instanceof WatchedSession) return session;
-      return new WatchedSession(session, LoginsFilter.this, logins);
+      return session == null ? null : WatchedSession.of(session, LoginsFilter.this, logins);
     }
 
     @Override
     public String changeSessionId() {
-      return logins.changeSessionId();
+      return logins.session.changeId();
     }
 
     @Override
     public Cookie @Nullable [] getCookies() {
       var cookies = super.getCookies();
-      return cookies == null ? null : Stream.of(cookies).filter(cookie -> !logins.hides(cookie)).toArray(Cookie[]::new);
+      if (cookies == null) return null;
+      return Stream.of(cookies).filter(cookie -> !logins.cookies.hides(cookie)).toArray(Cookie[]::new);
     }
   }
 

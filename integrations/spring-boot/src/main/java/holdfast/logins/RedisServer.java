@@ -75,7 +75,7 @@ final class RedisServer implements Server {
       return HAS_LETTUCE ? Lettuce.execute(connection, command, arguments) : connection.execute(command, arguments);
     } catch (RuntimeException failure) {
       // The failure is not attached, because it can quote a key or the token.
-      throw new LoginsException(explain(failure));
+      throw explain(failure);
     }
   }
 
@@ -84,29 +84,36 @@ final class RedisServer implements Server {
     closing.run();
   }
 
-  private static String explain(Throwable failure) {
+  private static LoginsException explain(Throwable failure) {
     var message = "";
     for (var cause = failure; cause != null; cause = cause.getCause()) {
       message = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
       if (message.contains("unknown command")) {
-        return "the server does not know login records. Upgrade the proxy, or correct an address that leads to Redis.";
+        return new UnknownCommandException(
+            "the server does not know login records. Upgrade the proxy, or correct an address that leads to Redis.");
       }
       if (message.contains("WRONGPASS") || message.contains("NOAUTH")) {
-        return "the token was refused. Use one from `holdfast token create NAME --role app` as the password.";
+        return new LoginsException(
+            "the token was refused. Use one from `holdfast token create NAME --role app` as the password.");
       }
       if (message.contains("NOPERM")) {
-        return "the token may not do this. It needs the role app, and a scope that includes the prefix.";
+        return new LoginsException(
+            "the token may not do this. It needs the role app, and a scope that includes the prefix.");
       }
     }
-    if (ERROR_REPLY.matcher(message).matches()) return "the server replied " + message;
-    return "cannot reach the server (" + message + "). Check its address, and that the proxy is running.";
+    if (message.startsWith("ERR syntax error")) return new UnknownCommandException("the server replied " + message);
+    if (ERROR_REPLY.matcher(message).matches()) return new LoginsException("the server replied " + message);
+    return new LoginsException(
+        "cannot reach the server (" + message + "). Check its address, and that the proxy is running.");
   }
 
   /** A class of its own, so that an application on Jedis can exclude Lettuce. */
   static final class Lettuce {
     /** By default the delay doubles up to 30 s, so requests would fail for that long after the proxy is back. */
-    static final Delay RECONNECT_DELAY =
-        Delay.exponential(Duration.ZERO, Duration.ofSeconds(1), 2, TimeUnit.MILLISECONDS);
+    static ClientResources.Builder reconnectingSoon(ClientResources.Builder resources) {
+      var delay = Delay.exponential(Duration.ZERO, Duration.ofSeconds(1), 2, TimeUnit.MILLISECONDS);
+      return resources.reconnectDelay(delay);
+    }
 
     static Server connect(String url) {
       var uri = parse(url);
@@ -138,7 +145,7 @@ final class RedisServer implements Server {
     }
 
     private static Server connect(RedisConfiguration server, LettuceClientConfigurationBuilder client) {
-      var resources = ClientResources.builder().reconnectDelay(RECONNECT_DELAY).build();
+      var resources = reconnectingSoon(ClientResources.builder()).build();
       var factory = new LettuceConnectionFactory(server, client.clientResources(resources).build());
       factory.afterPropertiesSet();
       return new RedisServer(factory, () -> {

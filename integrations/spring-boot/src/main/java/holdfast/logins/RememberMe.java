@@ -4,6 +4,7 @@ import jakarta.servlet.http.Cookie;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpServletResponseWrapper;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -22,13 +23,17 @@ final class RememberMe {
   private static final String SUFFIX = "-holdfast";
 
   private final AbstractRememberMeServices services;
+  private final Method getValidity = protectedMethod("getTokenValiditySeconds");
+  private final Method setCookie =
+      protectedMethod("setCookie", String[].class, int.class, HttpServletRequest.class, HttpServletResponse.class);
   private final String name;
 
   private RememberMe(AbstractRememberMeServices services) {
     this.services = services;
-    this.name = (String) call("getCookieName");
+    this.name = (String) call(protectedMethod("getCookieName"));
   }
 
+  /** Runs at startup, so a missing method stops the application. */
   static List<RememberMe> allOf(Stream<SecurityFilterChain> chains) {
     return chains.flatMap(chain -> chain.getFilters().stream())
         .map(filter -> filter instanceof RememberMeAuthenticationFilter found ? found.getRememberMeServices() : null)
@@ -78,15 +83,18 @@ final class RememberMe {
       @Override
       public void addHeader(String header, String value) {}
     };
-    call("setCookie", new String[] {"token"}, call("getTokenValiditySeconds"), request, recorder);
+    call(setCookie, new String[] {"token"}, call(getValidity), request, recorder);
     if (cookies.isEmpty()) throw new LoginsException("RememberMeServices must set their cookie with addCookie().");
     cookies.get(0).setValue("");
     return cookies.get(0);
   }
 
-  private Object call(String name, Object... arguments) {
-    var method = ReflectionUtils.findMethod(AbstractRememberMeServices.class, name, (Class<?>[]) null);
-    ReflectionUtils.makeAccessible(method);
+  private static Method protectedMethod(String name, Class<?>... types) {
+    var method = ReflectionUtils.findMethod(AbstractRememberMeServices.class, name, types);
+    return SpringVersion.required(method, "AbstractRememberMeServices." + name);
+  }
+
+  private Object call(Method method, Object... arguments) {
     return ReflectionUtils.invokeMethod(method, services, arguments);
   }
 }

@@ -30,6 +30,11 @@ record SessionState(List<Login> chain, long authenticatedMs, long ttlS) {
     return authenticatedMs + " " + ttlS + " " + chain.stream().map(Login::encode).collect(Collectors.joining(" "));
   }
 
+  /** The user has just presented credentials. */
+  SessionState confirmed() {
+    return new SessionState(chain, System.currentTimeMillis(), ttlS);
+  }
+
   @Nullable Login current() {
     return chain.isEmpty() ? null : chain.get(chain.size() - 1);
   }

@@ -21,6 +21,8 @@ final class StandIn implements Server {
   private static final Pattern TRANSITION_KEY = Pattern.compile(".*login:t[0-9a-f]{31}");
   /** A user's pending logins and machines together. */
   private static final int NON_DEVICES_MAX = 100;
+  private static final int ADDRESSES_MAX = 3;
+  private static final long ADDRESS_INTERVAL_MS = 60_000;
 
   private static final class Entry {
     /** The arguments of the SESSION.CREATE that made it. */
@@ -29,6 +31,9 @@ final class StandIn implements Server {
     long usedMs;
     /** "pending", "machine" or empty. */
     String state;
+    /** The newest first. */
+    List<String> addresses = List.of();
+    long addressedMs;
 
     Entry(long nowMs, String... words) {
       this.words = words;
@@ -36,6 +41,13 @@ final class StandIn implements Server {
       usedMs = nowMs;
       // The options come in pairs, except for a last word such as PENDING.
       state = words.length % 2 == 0 ? words[words.length - 1].toLowerCase(Locale.ROOT) : "";
+      addresses = Stream.ofNullable(option(words, "ADDRESS")).toList();
+    }
+
+    void noteAddress(String address, long nowMs) {
+      if (addresses.contains(address) || nowMs - addressedMs < ADDRESS_INTERVAL_MS) return;
+      addresses = Stream.concat(Stream.of(address), addresses.stream()).limit(ADDRESSES_MAX).toList();
+      addressedMs = nowMs;
     }
 
     boolean isOf(String user) {
@@ -62,14 +74,20 @@ final class StandIn implements Server {
     var byAge = Comparator.comparingLong((String key) -> entries.get(key).createdMs);
     return switch (command) {
       case "SESSION.CREATE" -> create(words, nowMs);
-      case "SESSION.CHECK" -> check(words[0], words[1], words.length == 2, nowMs);
+      case "SESSION.CHECK" -> {
+        var option = words.length > 2 ? words[2] : "";
+        long reply = check(words[0], words[1], !option.equals("PX"), nowMs);
+        if (reply == 1 && option.equals("ADDRESS")) entries.get(words[0]).noteAddress(words[3], nowMs);
+        yield reply;
+      }
+      case "EXISTS" -> ended.contains(words[0]) ? 0L : 1L;
       case "SESSION.RENAME" -> rename(words[0], words[1], words[2], nowMs);
       case "SESSION.LIST" -> keysOf(words[0], words[2]).stream().sorted(byAge).map(this::row).toList();
       case "SESSION.DELUSER" -> {
         var kept = option(words, "EXCEPT");
         yield end(keysOf(words[0], words[2]).stream().filter(key -> !key.equals(kept)).toList());
       }
-      case "DEL" -> end(List.of(words[0]));
+      case "SESSION.END" -> end(List.of(words[0]));
       default -> throw new LoginsException("the transition needs a server, but the URL is memory://.");
     };
   }
@@ -137,7 +155,9 @@ final class StandIn implements Server {
   private List<Object> row(String key) {
     var entry = entries.get(key);
     var value = entry.words[2].getBytes(UTF_8);
-    return Arrays.asList(key.getBytes(UTF_8), entry.createdMs, entry.usedMs, value, null, entry.state.getBytes(UTF_8));
+    var addresses = entry.addresses.stream().map(address -> address.getBytes(UTF_8)).toList();
+    var state = entry.state.getBytes(UTF_8);
+    return Arrays.asList(key.getBytes(UTF_8), entry.createdMs, entry.usedMs, value, null, state, addresses);
   }
 
   /** Both commands that take options have them in pairs after their first three words. */

@@ -20,10 +20,15 @@ record TransitionCommand(HoldfastLogins logins, ApplicationContext context) impl
     if (!isOne(files, ".+") || !isOne(lifetimes, "[1-9]\\d*[smhd]")) {
       throw new LoginsException("pass --holdfast-transition=FILE, with one user a line, and --holdfast-lifetime=30d.");
     }
+    var tenants = arguments.getOptionValues("holdfast-tenant");
+    if (tenants != null && !isOne(tenants, ".+")) throw new LoginsException("pass one --holdfast-tenant=NAME.");
+    var lifetime = DurationStyle.SIMPLE.parse(lifetimes.get(0));
     long count;
     try (var lines = Files.lines(Path.of(files.get(0)))) {
-      var users = lines.filter(line -> !line.isEmpty());
-      count = logins.beginTransition(users::iterator, DurationStyle.SIMPLE.parse(lifetimes.get(0)));
+      Iterable<String> users = lines.filter(line -> !line.isEmpty())::iterator;
+      count = tenants == null
+          ? logins.beginTransition(users, lifetime)
+          : logins.beginTransition(users, lifetime, tenants.get(0));
     }
     if (count == 0) throw new LoginsException(files.get(0) + " names no user.");
     System.out.println("Holdfast logins: created the transition records of " + count + " users.");

@@ -1,0 +1,64 @@
+package holdfast.logins;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.springframework.security.authentication.InsufficientAuthenticationException;
+
+/** Lists and ends the devices of one request's user. */
+record OwnDevices(RequestLogins logins, Records records) {
+  private static final long CONFIRMATION_MS = 600_000;
+
+  List<Device> list() {
+    var login = logins.current();
+    return records.list(login.user(), login.id()).devices();
+  }
+
+  void confirm() {
+    logins.current();
+    logins.session.store(logins.session.state().confirmed());
+  }
+
+  boolean isConfirmed() {
+    return System.currentTimeMillis() - logins.session.state().authenticatedMs() < CONFIRMATION_MS;
+  }
+
+  boolean end(String id) {
+    var login = confirmed();
+    recheck(logins.session.state().chain());
+    boolean hasEnded = records.endDevice(login, id);
+    if (id.equals(login.id())) logins.clear();
+    return hasEnded;
+  }
+
+  /** Also replaces this device's secret, because a thief may have a copy of its cookies. */
+  long endOthers(String reason) {
+    var login = confirmed();
+    logins.session.requireUncommitted();
+    var state = logins.session.state();
+    var chain = new ArrayList<>(state.chain().subList(0, state.chain().size() - 1));
+    recheck(chain);
+    var renewed = logins.chain.renew(login);
+    if (renewed == null) throw refusal();
+    chain.add(renewed);
+    logins.session.store(new SessionState(chain, state.authenticatedMs(), state.ttlS()));
+    logins.cookies.reissue();
+    logins.issueCompanion();
+    return records.endOthers(renewed, reason);
+  }
+
+  private Login confirmed() {
+    var login = logins.current();
+    if (!isConfirmed()) throw new InsufficientAuthenticationException("Log in again to end a device");
+    return login;
+  }
+
+  private void recheck(List<Login> chain) {
+    if (!chain.stream().allMatch(logins.chain::admits)) throw refusal();
+  }
+
+  private InsufficientAuthenticationException refusal() {
+    logins.chain.markAsEnded();
+    logins.clear();
+    return new InsufficientAuthenticationException("This login has ended");
+  }
+}

@@ -1,0 +1,106 @@
+package holdfast.logins;
+
+import jakarta.servlet.http.Cookie;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The "remember me" cookies of one request and of its response, with their companions. */
+final class RememberMeCookies {
+  private final HttpServletRequest request;
+  private final HttpServletResponse response;
+  private final List<RememberMe> rememberMes;
+
+  /** The login in the request's cookies, if the session has none, and its record exists. */
+  private @Nullable Login remembered;
+  /** The "remember me" cookie that the response sets. */
+  private @Nullable Cookie issued;
+  private boolean isHidden;
+
+  RememberMeCookies(HttpServletRequest request, HttpServletResponse response, List<RememberMe> rememberMes) {
+    this.request = request;
+    this.response = response;
+    this.rememberMes = rememberMes;
+  }
+
+  /** Deletes the cookies if they have a login that fails the check. */
+  void admit(Predicate<Login> check) {
+    for (var rememberMe : rememberMes) {
+      var login = rememberMe.isIn(request) ? rememberMe.loginIn(request) : null;
+      if (login == null) continue;
+      if (check.test(login)) remembered = login;
+      else delete();
+      return;
+    }
+  }
+
+  @Nullable Login rememberedAs(String user) {
+    return remembered != null && remembered.user().equals(user) ? remembered : null;
+  }
+
+  @Nullable Login takeRemembered() {
+    var login = remembered;
+    remembered = null;
+    return login;
+  }
+
+  long presentedDurationS() {
+    var cookie = presented();
+    return cookie == null ? 0 : RememberMe.durationS(cookie);
+  }
+
+  /** Sees each cookie of the response, and returns whether it needs a companion. */
+  boolean notice(Cookie cookie) {
+    if (!isRememberMe(cookie)) return false;
+    issued = cookie.getMaxAge() == 0 ? null : cookie;
+    if (issued == null) response.addCookie(RememberMe.companionOf(cookie, ""));
+    return isIssued();
+  }
+
+  /** The request's cookie needs a new companion, because the secret has changed. */
+  void reissue() {
+    if (issued == null) issued = presented();
+  }
+
+  boolean isIssued() {
+    return issued != null;
+  }
+
+  long issuedDurationS() {
+    return RememberMe.durationS(issued);
+  }
+
+  void addCompanion(Login login) {
+    response.addCookie(RememberMe.companionOf(issued, login.encode()));
+  }
+
+  /** Spring must not log in from the request's cookie, nor replace its token. */
+  void hide() {
+    isHidden = true;
+  }
+
+  boolean hides(Cookie cookie) {
+    return isHidden && isRememberMe(cookie);
+  }
+
+  void delete() {
+    hide();
+    var cookie = presented();
+    if (cookie == null) return;
+    cookie.setMaxAge(0);
+    response.addCookie(cookie);
+    response.addCookie(RememberMe.companionOf(cookie, ""));
+  }
+
+  /** The attributes of the request's "remember me" cookie, or null if it has none. */
+  private @Nullable Cookie presented() {
+    var presented = rememberMes.stream().filter(rememberMe -> rememberMe.isIn(request)).findFirst();
+    return presented.map(rememberMe -> rememberMe.blank(request, response)).orElse(null);
+  }
+
+  private boolean isRememberMe(Cookie cookie) {
+    return rememberMes.stream().anyMatch(rememberMe -> rememberMe.is(cookie));
+  }
+}
