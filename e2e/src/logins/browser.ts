@@ -9,6 +9,7 @@ export interface Reply {
   readonly body: string;
   /** Its `Set-Cookie` headers. */
   readonly cookies: readonly string[];
+  readonly location?: string | undefined;
 }
 
 export const FIREFOX = 'Mozilla/5.0 (Windows NT 10.0; Win64; x64; rv:140.0) Gecko/20100101 Firefox/140.0';
@@ -31,7 +32,8 @@ export class Browser {
 
   /** Sends `POST` if there is a form, and otherwise `GET`. */
   async fetch(url: string, form?: Readonly<Record<string, string>>): Promise<Reply> {
-    const body = form && `${new URLSearchParams(form)}`;
+    // With a string as the body, Node.js would encode the headers as UTF-8 too, although they are bytes already.
+    const body = form && Buffer.from(`${new URLSearchParams(form)}`);
     const headers = {
       ...this.headers,
       ...(this.cookies.size > 0 && { cookie: [...this.cookies].map((pair) => pair.join('=')).join('; ') }),
@@ -47,7 +49,12 @@ export class Browser {
       if (value === '' || lifetimeMsOf(cookie) <= 0) this.cookies.delete(name);
       else this.cookies.set(name, value);
     }
-    return { status: response.statusCode ?? 0, body: await text(response), cookies };
+    return {
+      status: response.statusCode ?? 0,
+      body: await text(response),
+      cookies,
+      location: response.headers.location,
+    };
   }
 }
 

@@ -99,8 +99,7 @@ export async function headersAreUtf8(site: Site): Promise<void> {
     [`a${'\t'.repeat(10)}${bytesOf('é😀'.repeat(150))}`, `a${'é😀'.repeat(127)}é`],
   ] as const) {
     const browser = new Browser({ 'user-agent': header });
-    // Node.js would encode the header again if the request had a form, as some frameworks' logins do.
-    await first.call(browser, `start/${(await first.register()).name}`);
+    await first.logIn(await first.register(), {}, browser);
     assert.equal((await first.list(browser))[0]?.agent, agent);
   }
 }

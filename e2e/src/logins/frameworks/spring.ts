@@ -5,19 +5,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import { cp, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { temporaryDirectory } from '../../../../test-kit/src/temporary-directory.ts';
-import { cache, java } from '../../applications/install.ts';
-import { recipe } from '../../applications/recipes.ts';
+import { cache } from '../../applications/install.ts';
+import { recipe, replaced } from '../../applications/recipes.ts';
 import { parsePolicy } from '../../logouts/stores.ts';
 import { Program } from '../../program.ts';
-import {
-  casesOfLaterRules,
-  casesOfSupport,
-  type Framework,
-  type Instance,
-  type Settings,
-  type Workspace,
-} from '../framework.ts';
+import type { Variant as Described } from '../cases/index.ts';
+import type { Framework, Instance, Settings, Workspace } from '../framework.ts';
 import { inClone } from '../workspace.ts';
+import { type Boot, boots, jvm, jvmFlags, mvn, redisAt } from './spring-boots.ts';
+import { springCases } from './spring-cases.ts';
 import { springRemovals } from './spring-removals.ts';
 
 const SOURCE = 'integrations/spring-boot';
@@ -26,49 +22,61 @@ const NO_SPRING_SESSION = 'org.springframework.boot.session.data.redis.autoconfi
 const project = inClone('e2e/src/logins/programs/spring');
 const springProgram = join(project, 'src/main/java/shop/Shop.java');
 
-const pomHash = createHash('sha256').update(readFileSync(join(project, 'pom.xml')));
-const libraries = join(cache, `spring-${pomHash.digest('hex').slice(0, 12)}`);
-const archive = `${libraries}.jsa`;
-const jvm = java.slice(0, -2);
-const jvmFlags = jvm.slice(1).filter((flag) => flag.startsWith('-XX'));
-const mvn = ['env', `MAVEN_OPTS=${jvmFlags.join(' ')}`, 'mvn', '--batch-mode', `-DargLine=${jvmFlags.join(' ')}`];
+const CURRENT: Boot = '4.2';
+const readFor = (boot: Boot, file: string): string => replaced(readFileSync(file, 'utf8'), boots[boot]);
+
+function librariesOf(boot: Boot): string {
+  const pomHash = createHash('sha256').update(readFor(boot, join(project, 'pom.xml')));
+  return join(cache, `spring-${pomHash.digest('hex').slice(0, 12)}`);
+}
 
 /** The libraries come first, because the JVM's archive of their classes needs the class path to begin as it did. */
-const classPath = (folders: readonly string[]): string[] => ['-cp', [`${libraries}/*`, ...folders].join(':')];
-const javac = (output: string): string[] => [
-  ...['javac', ...jvmFlags.map((flag) => `-J${flag}`), '-parameters', '-proc:none', '-d', output],
-  ...classPath([]),
+const classPath = (boot: Boot, ...folders: string[]): string[] => [
+  '-cp',
+  [`${librariesOf(boot)}/*`, ...folders].join(':'),
 ];
-const shopIn = (folder: string): string[] => [
-  ...[...classPath([folder]), 'shop.Shop'],
+const javac = (output: string, boot: Boot = CURRENT): string[] => [
+  ...['javac', ...jvmFlags.map((flag) => `-J${flag}`), '-parameters', '-proc:none', '-d', output],
+  ...classPath(boot, output),
+];
+const shopIn = (folder: string, boot: Boot): string[] => [
+  ...[...classPath(boot, folder), 'shop.Shop'],
   '--spring.data.redis.repositories.enabled=false',
 ];
 /** Starts the test application from a folder of classes. */
-export const springShop = (folder: string): string[] => [...jvm, `-XX:SharedArchiveFile=${archive}`, ...shopIn(folder)];
+export const springShop = (folder: string, boot: Boot = CURRENT): string[] => [
+  ...[...jvm, `-XX:SharedArchiveFile=${librariesOf(boot)}.jsa`],
+  ...shopIn(folder, boot),
+];
 
 /** Downloads the application's libraries, and archives their classes for quicker starts. Resolves to a reason if it cannot. */
-export async function installSpring(): Promise<string | undefined> {
+async function install(boot: Boot): Promise<string | undefined> {
+  const libraries = librariesOf(boot);
+  const archive = `${libraries}.jsa`;
   if (existsSync(archive)) return undefined;
   if (['javac', 'mvn'].some((program) => spawnSync(program, ['--version']).status !== 0))
     return 'there is no JDK or no Maven on this machine';
   await using directory = await temporaryDirectory();
-  await cp(join(project, 'pom.xml'), join(directory.path, 'pom.xml'));
+  await writeFile(join(directory.path, 'pom.xml'), readFor(boot, join(project, 'pom.xml')));
+  await writeFile(join(directory.path, 'Shop.java'), readFor(boot, springProgram));
   for (const command of [
     [...mvn, 'dependency:copy-dependencies', '-DincludeScope=runtime', `-DoutputDirectory=${libraries}`],
-    [...javac('classes'), springProgram],
-    [...jvm, '-XX:DumpLoadedClassList=loaded', '-Dspring.context.exit=onRefresh', ...shopIn('classes')],
+    [...javac('classes', boot), 'Shop.java'],
+    [...jvm, '-XX:DumpLoadedClassList=loaded', '-Dspring.context.exit=onRefresh', ...shopIn('classes', boot)],
     [
       ...jvm,
       '-Xshare:dump',
       '-XX:SharedClassListFile=loaded',
       `-XX:SharedArchiveFile=${archive}.new`,
-      ...classPath([]),
+      ...classPath(boot),
     ],
   ])
     await new Program(command, { cwd: directory.path }).succeeded();
   await rename(`${archive}.new`, archive);
   return undefined;
 }
+
+export const installSpring = (): Promise<string | undefined> => install(CURRENT);
 
 /** Compiles the application into `classes`, without the starter, for the tests of failovers and policies. */
 export async function compileSpringShop(directory: string, moreSources: readonly string[] = []): Promise<void> {
@@ -88,13 +96,14 @@ async function lint(): Promise<void> {
 }
 
 /** Copies the application to `shop`, and adds what the manual tells a user to add. */
-async function writeProject(shared: string): Promise<string> {
+async function writeProject(shared: string, boot: Boot): Promise<string> {
   const shop = join(shared, 'shop');
   await cp(project, shop, { recursive: true });
   const block = (name: string): string => recipe([name], 'proxy');
   const pom = await readFile(join(shop, 'pom.xml'), 'utf8');
   const files = {
     'pom.xml': pom.replace("<!-- The manual's dependency -->", block('spring-dependency')),
+    'src/main/java/shop/Shop.java': readFor(boot, springProgram),
     'src/main/java/shop/DevicesController.java': `package shop;\n${block('spring-devices')}`,
     'src/main/resources/templates/devices.html': block('spring-devices-page'),
     'src/main/resources/application.properties': block('spring-logins'),
@@ -108,15 +117,21 @@ async function writeProject(shared: string): Promise<string> {
 }
 
 /** From a path, it compiles the sources without Maven, which saves CI and each removal two builds. */
-async function prepare({ shared, source, origin, gitUrl, run }: Workspace): Promise<void> {
-  const shop = await writeProject(shared);
+async function prepare({ shared, source, origin, gitUrl, run }: Workspace, boot: Boot): Promise<void> {
+  const shop = await writeProject(shared, boot);
   if (origin === 'path') {
-    const folders = [join(source, 'src/main/java/holdfast/logins'), join(shop, 'src/main/java/shop')];
-    const files = await Promise.all(folders.map(async (one) => (await readdir(one)).map((name) => join(one, name))));
-    await run([...javac('with'), ...files.flat()]);
+    const filesIn = async (folder: string) => (await readdir(folder)).map((name) => join(folder, name));
+    const starter = await filesIn(join(source, 'src/main/java/holdfast/logins'));
+    // The previous release's starter takes no functions.
+    const hasFunctions = starter.some((file) => file.endsWith('LoginUserId.java'));
+    const all = await filesIn(join(shop, 'src/main/java/shop'));
+    const own = all.filter((file) => hasFunctions || !file.endsWith('TenantUsers.java'));
+    // Users build the starter with the current Boot, whichever one they run it on.
+    await run([...javac('with'), ...starter, ...(boot === CURRENT ? own : [])]);
+    if (boot !== CURRENT) await run([...javac('with', boot), ...own]);
     for (const folder of [source, shop])
       await cp(join(folder, 'src/main/resources'), join(shared, 'with'), { recursive: true });
-    const isPlain = (path: string): boolean => !/\/(LoginRoutes|DevicesController)[^/]*$/.test(path);
+    const isPlain = (path: string): boolean => !/\/(LoginRoutes|DevicesController|TenantUsers)[^/]*$/.test(path);
     return cp(join(shared, 'with/shop'), join(shared, 'without/shop'), { recursive: true, filter: isPlain });
   }
   if (origin === 'git') {
@@ -134,59 +149,59 @@ async function prepare({ shared, source, origin, gitUrl, run }: Workspace): Prom
 }
 
 interface Variant {
+  readonly boot?: Boot;
   /** The manual's blocks for `application.properties`, after the one with the password. */
   readonly blocks?: readonly string[];
   /** The arguments that say where the sessions and the records are. */
   readonly connect: (settings: Settings) => readonly string[];
 }
 
-function commandOf({ connect }: Variant, { workspace, settings }: Instance, port: string): string[] {
+function commandOf({ connect, boot }: Variant, { workspace, settings }: Instance, port: string): string[] {
   const { shared, origin } = workspace;
-  const { LOGINS_URL, LIMIT, MAX_AGE_S, PRODUCTION } = settings;
+  const { LOGINS_URL, LIMIT, MAX_AGE_S, PRODUCTION, TENANT, ADDRESSES } = settings;
   const program =
     origin === 'path'
-      ? springShop(join(shared, LOGINS_URL === '' ? 'without' : 'with'))
+      ? springShop(join(shared, LOGINS_URL === '' ? 'without' : 'with'), boot)
       : [...jvm, '-jar', join(shared, 'shop/target/shop.jar')];
   return [
     ...program,
     ...['--server.address=127.0.0.1', `--server.port=${port}`, '--server.forward-headers-strategy=native'],
     ...['--server.servlet.session.timeout=1h', '--spring.data.redis.timeout=10s', '--spring.aop.auto=false'],
     ...connect(settings),
-    ...(LIMIT ? [`--holdfast.logins.limit=${LIMIT}`] : []),
+    ...(TENANT ? [`--shop.tenant=${TENANT}`] : LIMIT ? [`--holdfast.logins.limit=${LIMIT}`] : []),
+    ...(ADDRESSES === '0' ? ['--holdfast.logins.addresses=false'] : []),
     ...(MAX_AGE_S ? [`--holdfast.logins.lifetime=${MAX_AGE_S}s`] : []),
     ...(PRODUCTION ? ['--spring.profiles.active=prod'] : []),
   ];
 }
 
-function redisAt(url: string): string[] {
-  const { hostname, port, password } = new URL(url);
-  return Object.entries({ host: hostname, port, password }).map(
-    ([key, value]) => `--spring.data.redis.${key}=${value}`,
-  );
-}
-
 const { pattern } = parsePolicy(recipe(['spring-policy'], 'proxy'));
 
 function frameworkOf(variant: Variant): Framework {
+  const { boot = CURRENT } = variant;
   return {
     source: SOURCE,
-    notYet: [...casesOfLaterRules, ...casesOfSupport],
-    install: installSpring,
+    install: async () => (await installSpring()) ?? install(boot),
     lint,
-    prepare,
+    prepare: (workspace) => prepare(workspace, boot),
     policy: [pattern],
     files: {
       'application.properties': ['spring', ...(variant.blocks ?? []), 'spring-logins'],
-      // `prepare` has built these into the application.
-      'built-in.txt': ['spring-dependency', 'spring-devices', 'spring-devices-page', 'spring-tests'],
+      // `prepare` and the cases of add-ons build these into their applications.
+      'built-in.txt': ['spring-dependency', 'spring-devices', 'spring-devices-page', 'spring-tests', 'spring-user-id'],
     },
     replacements: ({ SESSIONS_URL }) => ({ '127.0.0.1:6379': new URL(SESSIONS_URL).host }),
     command: (instance) => commandOf(variant, instance, instance.settings.PORT),
-    transition: (instance, users) => [
-      ...['sh', '-c', 'printf "%s\\n" $0 > users.txt && exec "$@"', users.join(' ')],
-      ...commandOf(variant, instance, '-1'),
-      ...['--holdfast-transition=users.txt', '--holdfast-lifetime=30d'],
-    ],
+    transition(instance, users) {
+      const { TENANT } = instance.settings;
+      const ids = users.map((user) => (TENANT ? `${TENANT}:${user}` : user));
+      return [
+        ...['sh', '-c', 'printf "%s\\n" $0 > users.txt && exec "$@"', ids.join(' ')],
+        ...commandOf(variant, instance, '-1'),
+        ...['--holdfast-transition=users.txt', '--holdfast-lifetime=30d'],
+        ...(TENANT ? [`--holdfast-tenant=${TENANT}`] : []),
+      ];
+    },
     cookies: { session: 'SESSION', login: 'remember-me-holdfast' },
     requests: {
       login: (browser, origin, username, { password = '', remember }) =>
@@ -217,7 +232,7 @@ function withTomcatSessions(): Framework {
     connect: (settings) => [...ownUrl(settings), `--spring.autoconfigure.exclude=${NO_SPRING_SESSION}`],
   });
   const ports = new WeakMap<Workspace, readonly string[]>();
-  const UNSHARED = 'an instance without the starter has other sessions';
+  const UNSHARED = 'each instance has sessions of its own';
   return {
     ...framework,
     cookies: { ...framework.cookies, session: 'JSESSIONID' },
@@ -229,7 +244,9 @@ function withTomcatSessions(): Framework {
       const relay = `net.createServer((near) => stream.pipeline(near, net.connect(${earlier[0]}, '127.0.0.1'), near, () => {}))`;
       return [process.execPath, '--eval', `${relay}.listen(${settings.PORT}, '127.0.0.1')`];
     },
-    notApplicable: { transition: UNSHARED, 'stand-in': UNSHARED },
+    notApplicable: Object.fromEntries(
+      ['transition', 'stand-in', 'rule-15', 'page-details', 'previous-release'].map((name) => [name, UNSHARED]),
+    ),
   };
 }
 
@@ -239,8 +256,22 @@ const onCluster = (...blocks: string[]): Framework => ({
   notApplicable: sharing,
 });
 
-export const springVariants: Readonly<Record<string, Framework>> = {
-  'Spring Session on Lettuce': { ...frameworkOf({ connect: ownUrl }), installations: ['file', 'git'], isInCi: true },
+export const springVariants: Readonly<Record<string, Described>> = {
+  'Spring Session on Lettuce': {
+    ...frameworkOf({ connect: ownUrl }),
+    installations: ['file', 'git'],
+    isInCi: true,
+    ownCases: springCases,
+    removals: springRemovals,
+    keptByFramework: {
+      'rule-8': 'the starter sees only the session, where Spring stores no stateless authentication',
+      'rule-17': 'a servlet is synchronous, so the record exists when the call that saves the context returns',
+    },
+  },
+  'Spring Boot 3.5': {
+    ...frameworkOf({ boot: '3.5', connect: ownUrl }),
+    notApplicable: { 'previous-release': "the previous release's starter does not run on Boot 3.5" },
+  },
   'Spring Session indexed': frameworkOf({ blocks: ['indexed'], connect: ownUrl }),
   'Spring Session on Jedis, with a namespace': {
     ...frameworkOf({
@@ -253,12 +284,7 @@ export const springVariants: Readonly<Record<string, Framework>> = {
     policy: [pattern.replace('spring:session', NAMESPACE), '--db', '1'],
     notApplicable: sharing,
   },
-  // Each removal then starts one JVM instead of two.
-  'Spring without Spring Session': {
-    ...withTomcatSessions(),
-    removals: springRemovals,
-    keptByFramework: { 'rule-8': 'the starter sees only the session, where Spring stores no stateless authentication' },
-  },
+  'Spring without Spring Session': withTomcatSessions(),
   'Spring on a cluster client of Lettuce': onCluster(),
   'Spring on a cluster client of Jedis': onCluster('jedis'),
 };

@@ -85,9 +85,9 @@ final class LoginsFilter implements Filter {
     var request = (HttpServletRequest) servletRequest;
     var response = (HttpServletResponse) servletResponse;
     var logins = loginsOf(request);
+    if (logins != null) logins.onFurtherDispatch();
     if (logins != null && logins == CURRENT.get()) {
       // A forward or an include runs within the dispatch that is already watched.
-      logins.onForward();
       chain.doFilter(request, response);
       return;
     }

@@ -96,8 +96,8 @@ final class RequestLogins {
     });
   }
 
-  /** A success handler that forwards the request hands it to filters and controllers that are not part of the login. */
-  void onForward() {
+  /** A forward or an error hands the request to filters and controllers that are no part of its login. */
+  void onFurtherDispatch() {
     if (!filterLogin.isInSuccessHandler()) return;
     saveChangedContext();
     filterLogin = FilterLogin.CONTINUED;

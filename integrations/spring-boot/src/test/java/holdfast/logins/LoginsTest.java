@@ -6,6 +6,7 @@ import static org.springframework.security.test.web.servlet.request.SecurityMock
 import static org.springframework.security.test.web.servlet.request.SecurityMockMvcRequestPostProcessors.httpBasic;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.post;
+import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.status;
 
 import jakarta.servlet.DispatcherType;
 import jakarta.servlet.Filter;
@@ -248,6 +249,7 @@ class LoginsTest {
   @WithMockUser("mock")
   void admitsTheUsersOfTests() throws Exception {
     assertThat(new Browser().page()).isEqualTo("mock on 1");
+    mvc.perform(get("/others")).andExpect(status().isOk());
   }
 
   @Test
@@ -335,6 +337,7 @@ class LoginsTest {
     assertImpersonates("kim", new Browser(), get("/continuing/become").header("SM_USER", "root"));
     assertImpersonates("lee", new Browser(), get("/continuing/become?early=1").header("SM_USER", "root"));
     assertImpersonates("max", new Browser(), get("/continuing/become").header("Token", "root"));
+    assertImpersonates("mo", new Browser(), get("/continuing/page?early=1").header("Token", "root"));
   }
 
   private void assertImpersonates(String user, Browser desk, MockHttpServletRequestBuilder request) throws Exception {

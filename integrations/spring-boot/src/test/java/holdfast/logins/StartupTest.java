@@ -1,6 +1,7 @@
 package holdfast.logins;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.test.util.ReflectionTestUtils.getField;
 
 import io.lettuce.core.SslVerifyMode;
@@ -113,6 +114,24 @@ class StartupTest {
           .withPropertyValues("holdfast.logins.prefix=shop:", "spring.data.redis." + setting)
           .run(context -> assertThat(context).getFailure().rootCause().hasMessageContaining("starter-data-redis"));
     }
+  }
+
+  @Test
+  void refusesOtherVersionsOfSpring() {
+    List.of("3.5.0", "4.0.10", "4.3.0-M1").forEach(SpringVersion::requireSupported);
+    for (var version : List.of("2.7.18", "3.4.9", "5.0.0")) {
+      assertThatThrownBy(() -> SpringVersion.requireSupported(version)).hasMessageContainingAll("3.5 or 4", version);
+    }
+    assertThatThrownBy(() -> SpringVersion.required(null, "Some.member")).hasMessageContaining("lacks Some.member");
+  }
+
+  @Test
+  void needsLastingIdsForATenantsTransition() {
+    new ApplicationContextRunner().withConfiguration(STARTER).withPropertyValues(VALID).run(context -> {
+      var logins = context.getBean(HoldfastLogins.class);
+      assertThatThrownBy(() -> logins.beginTransition(List.of("ann"), Duration.ofDays(1), "acme"))
+          .hasMessageContaining("LoginUserId");
+    });
   }
 
   @Test

@@ -9,6 +9,7 @@ import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.stream.Stream;
 import org.springframework.security.core.Authentication;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -23,9 +24,16 @@ record LoginRoutes(HoldfastLogins logins) {
 
   /** The application is also compiled with the previous release's starter, which lacks some methods. */
   @SuppressWarnings("unchecked")
-  private <T> T call(String name, Object argument) {
-    var method = ReflectionUtils.findMethod(HoldfastLogins.class, name, (Class<?>[]) null);
-    return (T) ReflectionUtils.invokeMethod(method, logins, argument);
+  private <T> T call(String name, Object... arguments) {
+    var method = Stream.of(HoldfastLogins.class.getMethods())
+        .filter(one -> one.getName().equals(name) && one.getParameterCount() == arguments.length)
+        .findFirst().orElseThrow();
+    return (T) ReflectionUtils.invokeMethod(method, logins, arguments);
+  }
+
+  private static String idOf(String name) {
+    var tenant = System.getenv().getOrDefault("TENANT", "");
+    return tenant.isEmpty() ? name : tenant + ":" + name;
   }
 
   private static List<Row> rowsOf(List<Device> devices) {
@@ -40,7 +48,7 @@ record LoginRoutes(HoldfastLogins logins) {
     Shop.save(Shop.authenticated(Shop.USERS.loadUserByUsername(name)), request, response);
   }
 
-  @GetMapping("/start/{name}")
+  @GetMapping({"/start/{name}", "/sso/{name}"})
   void start(HttpServletRequest request, HttpServletResponse response, @PathVariable String name) {
     Shop.save(Shop.authenticated(Shop.USERS.loadUserByUsername(name)), request, response);
     logins.start(request);
@@ -52,7 +60,7 @@ record LoginRoutes(HoldfastLogins logins) {
       throws IOException {
     Files.writeString(Shop.passwordFile(user.getName()), password);
     logins.confirm(request);
-    logins.endOthers(request);
+    call("endOthers", request, "password-change");
     // The old cookie's signature covers the old password.
     if (WebUtils.getCookie(request, "remember-me") != null) Shop.REMEMBER_ME.onLoginSuccess(request, response, user);
   }
@@ -64,7 +72,7 @@ record LoginRoutes(HoldfastLogins logins) {
 
   @GetMapping("/list-of/{user}")
   List<Row> listOf(@PathVariable String user) {
-    return rowsOf(call("devicesOf", user));
+    return rowsOf(call("devicesOf", idOf(user)));
   }
 
   @GetMapping("/end/{id}")
@@ -79,7 +87,18 @@ record LoginRoutes(HoldfastLogins logins) {
 
   @GetMapping("/end-all/{user}")
   void endAll(@PathVariable String user) {
-    logins.endAll(user);
+    logins.endAll(idOf(user));
+  }
+
+  @GetMapping("/reset/{name}")
+  void reset(@PathVariable String name) throws IOException {
+    Files.writeString(Shop.passwordFile(name), "reset");
+    call("endAll", idOf(name), "password-change");
+  }
+
+  @GetMapping("/remove/{name}")
+  void remove(@PathVariable String name) {
+    call("endAll", idOf(name), "account-deleted");
   }
 
   /** The starter's attribute begins with the time of the last authentication. */

@@ -20,6 +20,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.core.Authentication;
+import org.springframework.security.core.context.SecurityContext;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextImpl;
 import org.springframework.security.core.userdetails.User;
@@ -91,7 +92,7 @@ public class Shop implements ErrorController {
   }
 
   @Bean
-  SecurityFilterChain security(HttpSecurity http) {
+  SecurityFilterChain security(HttpSecurity http) throws Exception {
     var paths = PathPatternRequestMatcher.withDefaults();
     var switching = new SwitchUserFilter();
     switching.setUserDetailsService(USERS);
@@ -100,6 +101,7 @@ public class Shop implements ErrorController {
     switching.setSuccessHandler((request, response, user) -> {});
     switching.afterPropertiesSet();
     return http
+        .securityMatcher(request -> !request.getRequestURI().equals("/outside"))
         .csrf(csrf -> csrf.requireCsrfProtectionMatcher(
             request -> request.getMethod().equals("POST") && request.getRequestURI().startsWith("/devices")))
         .authorizeHttpRequests(requests -> requests
@@ -178,6 +180,22 @@ public class Shop implements ErrorController {
   @GetMapping("/second-factor")
   void secondFactor(HttpServletRequest request, HttpServletResponse response) {
     save(authenticated(account((String) request.getSession().getAttribute("pending"))), request, response);
+  }
+
+  @GetMapping("/streamed/{name}")
+  void streamed(HttpServletRequest request, HttpServletResponse response, @PathVariable String name)
+      throws IOException {
+    save(authenticated(account(name)), request, response);
+    response.getWriter().append("first").flush();
+    response.getWriter().append("last");
+  }
+
+  /** Reads the session itself, on a path that Spring Security ignores. */
+  @GetMapping("/outside")
+  Page outside(HttpServletRequest request) {
+    var session = request.getSession(false);
+    var context = session == null ? null : (SecurityContext) session.getAttribute("SPRING_SECURITY_CONTEXT");
+    return new Page(context == null ? null : context.getAuthentication().getName(), null, null);
   }
 
   @GetMapping("/odd-user")
