@@ -22,6 +22,8 @@ final class LoginSession {
   private SessionState state = SessionState.ANONYMOUS;
   /** The session ID that somebody else may know. */
   private @Nullable String loadedId;
+  /** As this request loaded or stored it. Another request may since have put its own into a shared session object. */
+  private @Nullable Object context;
   private boolean hasLostUser;
 
   LoginSession(HttpServletRequest request, HttpServletResponse response) {
@@ -42,7 +44,8 @@ final class LoginSession {
     SessionState stored;
     try {
       synchronized (WebUtils.getSessionMutex(session)) {
-        authentication = Users.authenticationOf(session.getAttribute(SPRING_SECURITY_CONTEXT_KEY));
+        context = session.getAttribute(SPRING_SECURITY_CONTEXT_KEY);
+        authentication = Users.authenticationOf(context);
         stored = SessionState.decode(session.getAttribute(SessionState.ATTRIBUTE));
       }
     } catch (IllegalStateException invalidatedByAnotherRequest) {
@@ -66,8 +69,7 @@ final class LoginSession {
   }
 
   @Nullable Object context() {
-    var session = request.getSession(false);
-    return session == null ? null : session.getAttribute(SPRING_SECURITY_CONTEXT_KEY);
+    return context;
   }
 
   void store(SessionState next) {
@@ -80,6 +82,7 @@ final class LoginSession {
       write(session, next);
       session.setAttribute(SPRING_SECURITY_CONTEXT_KEY, context);
     }
+    this.context = context;
     hasLostUser = false;
   }
 

@@ -74,10 +74,10 @@ final class RequestLogins {
   /** One of Spring Security's filters has authenticated the user, and normally saved the context. */
   void onFilterLogin(Authentication authentication, Class<?> filter) {
     failingClosed(() -> {
-      var user = users.idOf(authentication);
+      var user = users.idOrEmpty(authentication);
       if (!session.state().isOf(user)) {
         filterLogin = FilterLogin.unsaved(user);
-        if (Users.isRemembered(authentication)) rememberedLogin(user);
+        if (Users.isRemembered(authentication)) rememberedLogin(users.idOf(authentication));
       } else if (!Users.isRemembered(authentication)) {
         start();
         if (chain.isNew(current())) filterLogin = FilterLogin.by(filter);

@@ -35,6 +35,15 @@ record Users(@Nullable LoginUserId ids, LoginLimit limits) {
     throw new LoginsException("the bean LoginUserId must return text that is not empty, an integer or a UUID.");
   }
 
+  /** For a login that may never reach a session, as in a stateless chain, and then needs no ID. */
+  String idOrEmpty(Authentication authentication) {
+    try {
+      return idOf(authentication);
+    } catch (LoginsException error) {
+      return "";
+    }
+  }
+
   @Nullable Integer limitOf(Authentication authentication) {
     var limit = call("LoginLimit", () -> limits.of(authentication));
     if (limit != null && limit < 1) throw new LoginsException("the bean LoginLimit must return at least 1, or null.");

@@ -14,9 +14,11 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.webmvc.test.autoconfigure.AutoConfigureMockMvc;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.annotation.Order;
 import org.springframework.mock.web.MockHttpSession;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
+import org.springframework.security.config.http.SessionCreationPolicy;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -56,13 +58,23 @@ class LastingIdsTest {
     }
 
     @Bean
-    SecurityFilterChain pages(HttpSecurity http) {
-      return http.csrf(csrf -> csrf.disable())
-          .formLogin(form -> {})
-          .securityContext(context -> context.requireExplicitSave(false))
-          .authenticationManager(given ->
-              UsernamePasswordAuthenticationToken.authenticated(new Entity(given.getName()), null, List.of()))
+    @Order(1)
+    SecurityFilterChain stateless(HttpSecurity http) {
+      return form(http.securityMatcher("/token"), "/token")
+          .sessionManagement(sessions -> sessions.sessionCreationPolicy(SessionCreationPolicy.STATELESS))
           .build();
+    }
+
+    @Bean
+    SecurityFilterChain pages(HttpSecurity http) {
+      return form(http, "/login").securityContext(context -> context.requireExplicitSave(false)).build();
+    }
+
+    private static HttpSecurity form(HttpSecurity http, String path) {
+      return http.csrf(csrf -> csrf.disable())
+          .formLogin(form -> form.loginProcessingUrl(path))
+          .authenticationManager(given ->
+              UsernamePasswordAuthenticationToken.authenticated(new Entity(given.getName()), null, List.of()));
     }
 
     @GetMapping("/")
@@ -96,6 +108,12 @@ class LastingIdsTest {
     assertThatThrownBy(() -> logIn("text", new MockHttpSession())).hasMessageContaining("LoginUserId failed");
     assertThatThrownBy(() -> logIn("none", new MockHttpSession())).hasMessageContaining("LoginUserId must return");
     assertThatThrownBy(() -> logIn("0", new MockHttpSession())).hasMessageContaining("LoginLimit must return");
+  }
+
+  @Test
+  void needsNoIdForAStatelessLogin() throws Exception {
+    var response = mvc.perform(post("/token").param("username", "none")).andReturn().getResponse();
+    assertThat(response.getRedirectedUrl()).isEqualTo("/");
   }
 
   @Test
