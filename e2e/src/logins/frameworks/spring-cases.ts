@@ -157,6 +157,7 @@ async function addOns({ framework, servers }: Site, boot: Boot): Promise<void> {
       ...['--server.address=127.0.0.1', `--server.port=${settings.PORT}`, `--spring.autoconfigure.exclude=${excluded}`],
       ...['--management.server.address=127.0.0.1', `--management.server.port=${port}`],
       ...['--management.endpoint.health.show-components=always', '--management.health.ldap.enabled=false'],
+      `--spring.data.redis.database=${new URL(settings.LOGINS_URL).pathname.slice(1)}`,
       ...[...redisAt(settings.LOGINS_URL), `--holdfast.logins.limit=${DEVICES_MAX}`],
     ];
     await using site = new Site({ ...framework, command, requests: {} }, workspace, servers);
