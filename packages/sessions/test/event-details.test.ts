@@ -79,6 +79,15 @@ describe('who ended a session and why', () => {
     ]);
   });
 
+  it('is recorded for a login that a limit refuses', async () => {
+    const node = await open();
+    node.done(10, { type: 'set-policy', db: 0, pattern: 'b*', stayDeletedMs: 1_000 });
+    node.applyAll(10, [login('a'), store('b')]);
+    node.done(20, byAlice({ type: 'set-user', id: 'b', user: 'ann', userLimit: { ...limit, whenFull: 'reject' } }));
+    assert.deepEqual(await rowsOf(node.machine), [['rejected', 'alice', 'why', '']]);
+    assert.deepEqual(eventsOf(node.machine, 3), ['delete b rejected alice why']);
+  });
+
   it('is not a write that meets an expired session', async () => {
     const node = await open();
     node.applyAll(10, [login('a', { ttlMs: 5, tags: [] }), login('b', { ttlMs: 50, lifetimeMs: 6, tags: [] })]);

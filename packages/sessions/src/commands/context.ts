@@ -29,10 +29,10 @@ export interface Context {
   readonly changes: SessionChanges;
   /**
    * Changes the stored sessions immediately, whereas `changes` may buffer a transaction. Used only to evict sessions,
-   * to commit buffered changes, to read the state before a transaction, and to charge an atomic write to the work
+   * to name the command's sender, to commit buffered changes, to read the state before a transaction, and to charge an atomic write to the work
    * budget before it changes anything.
    */
-  readonly applied: Pick<AppliedChanges, 'applyStep' | 'chargeMove' | 'drop' | 'evict' | 'peek'>;
+  readonly applied: Pick<AppliedChanges, 'actor' | 'applyStep' | 'chargeMove' | 'drop' | 'evict' | 'peek'>;
   readonly deletions: FinalDeletions;
   readonly work: WorkMeter;
   readonly pages: PageStore;

@@ -99,6 +99,10 @@ export class AppliedChanges implements SessionChanges {
     this.#records = new LazyRecords(ports.records, ports.work);
   }
 
+  get actor(): Actor | undefined {
+    return this.#actor;
+  }
+
   beginCommand(actor: Actor | undefined): void {
     this.#actor = actor;
   }

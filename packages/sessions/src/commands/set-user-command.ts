@@ -33,8 +33,8 @@ export function runSetUser(context: Context, { id, user, userLimit }: RequestOf<
   if (refusal?.ok === false && refusal.failure.code === 'OVERLOADED') return refusal;
   if (refusal !== undefined) {
     // The login fails for the new user, and a previous one loses the session.
-    context.history.ended(id, { ...metadataOf(record), user }, 'rejected');
-    changes.remove(record, 'user-removed');
+    context.history.ended(id, { ...metadataOf(record), user }, 'rejected', context.applied.actor);
+    changes.remove(record, record.user === null ? 'rejected' : 'user-removed');
     return done('set-user', { outcome: 'rejected' });
   }
   const after = plain(record);
