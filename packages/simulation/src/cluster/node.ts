@@ -8,7 +8,7 @@ import { watchResponses } from '../invariants/one-response.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import { checkKeptHistory } from '../invariants/session-history.ts';
 import type { Violation } from '../invariants/violation.ts';
-import { watchExecutions } from '../model/ledger.ts';
+import { watchWrites } from '../model/ledger.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import type { World } from '../world/world.ts';
 import { sometimesRollBack } from './history.ts';
@@ -61,7 +61,9 @@ export class RunningNode {
     const fail = (violation: Violation): void => void (incarnation.isAlive && world.fail(violation));
     watchRemovals(this.replica, isReachable, fail);
     watchResponses(this.replica, world.requestIds, this.#fire, fail);
-    watchExecutions(this.replica, (identity, input) => world.model.noteInput(identity, input));
+    watchWrites(this.replica, (identity, input) =>
+      world.model.noteWrite(identity, input, this.replica.machine.version),
+    );
     const countRefusal = (): void => {
       world.counts.copiesRefusedByPeers += 1;
     };

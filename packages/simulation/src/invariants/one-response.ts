@@ -1,6 +1,6 @@
 import type { EffectsResult, ReplyTarget } from '@holdfast/protocol';
 import type { Replica } from '@holdfast/replica';
-import { requestIdOf } from '../model/model.ts';
+import { requestIdOf } from '../model/ledger.ts';
 import type { TriggerKind } from '../world/triggers.ts';
 import { Violation } from './violation.ts';
 

@@ -194,7 +194,10 @@ export class Mix implements Scenario {
       while (!(await caller.run([listOfAll]))) await this.#world.scheduler.sleep(100);
     }
     await this.#policies?.check();
-    for (const [name, count] of Object.entries(this.#world.model.policies.counts))
+    for (const [name, count] of Object.entries({
+      ...this.#world.model.policies.counts,
+      ...this.#world.model.actors.counts,
+    }))
       this.#world.counts[name as 'droppedWrites'] += count;
     if (this.#world.profile.workload === 'callers') await this.#fillResponseCache();
   }

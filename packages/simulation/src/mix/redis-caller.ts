@@ -8,7 +8,7 @@ import { acknowledgedByReply, flushesIn } from '../model/deletions.ts';
 import { nameOfUnit } from '../model/ledger.ts';
 import { scriptShas, scripts, type Unit, type Words } from '../model/redis-units.ts';
 import { checkReply, type Watched } from '../model/replies.ts';
-import { isUserCommand, userWriteOf } from '../model/user-commands.ts';
+import { isUserCommand, senderOf, userWriteOf } from '../model/user-commands.ts';
 import { checkUserReply } from '../model/user-replies.ts';
 import { isProxy } from '../proxies/proxy-routes.ts';
 import { isRefusal, isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
@@ -205,7 +205,7 @@ export class RedisCaller implements Caller {
     const { world, principal, name, isCalm } = this.#ports;
     const { client, database } = session;
     const unit: Unit = { principal, database, commands, isTransaction: form !== 'command' && form !== 'script' };
-    const account = world.model.open(nameOfUnit(unit), () => show(commands));
+    const account = world.model.open(nameOfUnit(unit), senderOf(unit), () => show(commands));
     if (account === undefined) {
       if (form === 'watch') void client.send('UNWATCH');
       return true;

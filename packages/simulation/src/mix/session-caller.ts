@@ -3,6 +3,7 @@ import {
   type Answers,
   checkCommand,
   checkQuery,
+  cleanReason,
   createdInFutureMs,
   type EventCursor,
   type Failure,
@@ -62,6 +63,7 @@ export class SessionCaller implements Caller {
   /** A request ID without its sequence number. */
   #idPrefix: string | undefined;
   #sequence = 0;
+  #reasons = 0;
   #process: ClientProcess | undefined;
   #cursor: EventCursor | null = null;
 
@@ -155,15 +157,17 @@ export class SessionCaller implements Caller {
   async #call(given: Request, givenId: string | undefined): Promise<Call | undefined> {
     const { world, inputs, principal, name } = this.#ports;
     const request = given.type === 'watch' ? { ...given, from: this.#cursor } : given;
+    const reason = this.#nextReason();
+    const sender = { by: principal.name, reason: reason ?? null };
     const account = isWrite(request)
-      ? world.model.open(nameOfCommand(request, principal.scope), () => show(request))
+      ? world.model.open(nameOfCommand(request, principal.scope), sender, () => show(request))
       : undefined;
     if (isWrite(request) && account === undefined) return undefined;
     world.counts.operations += 1;
     world.trace.line(name, () => `sends ${show(request)}`);
     const endWindow = beginWindow(world);
     const requestId = this.#choosesIds && account !== undefined ? this.newRequestId() : givenId;
-    const sent = request.type === 'list' ? this.#listAll(request) : this.#send(request, requestId);
+    const sent = request.type === 'list' ? this.#listAll(request) : this.#send(request, requestId, reason);
     const process = this.#process;
     let outcome = await sent;
     let isRepeat = false;
@@ -176,21 +180,27 @@ export class SessionCaller implements Caller {
       isRepeat = true;
       world.counts.repeatedRequests += 1;
       if (inputs.random.chance(0.3)) this.leave();
-      outcome = await this.#send(request, outcome.failure.requestId);
+      outcome = await this.#send(request, outcome.failure.requestId, reason);
     }
     world.trace.line(name, () => `gets ${show(outcome)} for ${request.type}`);
     if (requestId !== undefined && outcome.ok) this.#completed.push({ request, requestId, outcome });
     return { request, account, outcome, window: endWindow(), isRepeat, process };
   }
 
-  #send(request: Request, requestId?: string): Promise<Outcome> {
+  /** No reason, a short one and one of the greatest size, in turn. Each names its call. */
+  #nextReason(): string | undefined {
+    const reason = `${this.#ports.name} ${++this.#reasons} `;
+    return [undefined, reason, cleanReason(reason + '"é🎉'.repeat(20))][this.#reasons % 3];
+  }
+
+  #send(request: Request, requestId?: string, reason?: string): Promise<Outcome> {
     const { world, machines, inputs, principal, token } = this.#ports;
     const timeoutMs = inputs.random.pick(this.#timeoutsMs) ?? undefined;
     if (!this.#isHttp) {
       this.#process ??= new ClientProcess(world, machines, token, inputs.random.pick([2, 1_024, 1_024]));
-      return this.#process.call(request, timeoutMs, requestId);
+      return this.#process.call(request, timeoutMs, requestId, reason);
     }
-    const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }) };
+    const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }), reason };
     const machine = chooseMachine(machines, inputs.random);
     return outcomeOf(
       withRequester(machine, ({ service }) => new Requester(service, principal).execute(request, options)),

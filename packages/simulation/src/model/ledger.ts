@@ -1,5 +1,6 @@
 /** Matches clients' calls to their executions in the log by content, without trusting request IDs. */
 import {
+  type Actor,
   affectedUsers,
   type Command,
   decodeCommandBody,
@@ -44,6 +45,8 @@ export class Account {
   isPending = false;
   /** The executions during the latest call. */
   applications: Application[] = [];
+  /** The token and reason of each call so far, because any of them may still write. */
+  readonly senders: Actor[] = [];
   readonly #describe: () => string;
   /** The number of calls that may have written. `#writes`, the executions that did write, must not exceed it. */
   #calls = 0;
@@ -55,7 +58,8 @@ export class Account {
     this.#describe = describe;
   }
 
-  begin(): void {
+  begin(sender: Actor): void {
+    this.senders.push(sender);
     this.applications = [];
     this.isPending = true;
     this.#calls += 1;
@@ -99,7 +103,8 @@ export class Account {
   }
 
   /** Permits one more write. A node that continues a partial deletion may send a request identical to a client's. */
-  allowOneMore(): void {
+  allowOneMore(senders: readonly Actor[]): void {
+    this.senders.push(...senders);
     this.#calls += 1;
   }
 
@@ -110,15 +115,20 @@ export class Account {
   }
 }
 
-/** Calls `note` with the encoded Redis commands of each `execute` request that reaches a replica. */
-export function watchExecutions(
+export function requestIdOf({ clientId, sequence }: RequestIdentity): string {
+  return `${Buffer.from(clientId).toString('latin1')}${sequence}`;
+}
+
+/** Calls `note` for each write that reaches a replica, with the encoded Redis commands if it is an `execute` request. */
+export function watchWrites(
   { requests }: Replica,
-  note: (identity: RequestIdentity, input: Uint8Array) => void,
+  note: (identity: RequestIdentity, input: Uint8Array | undefined) => void,
 ): void {
   const submitWrite = requests.submitWrite.bind(requests);
   requests.submitWrite = (identity, code, body, ...rest) => {
-    if (code === operationCodes.execute && identity)
-      note(identity, (decodeCommandBody(code, new Uint8Array(body)) as ExecuteCommand).input);
+    const isExecution = code === operationCodes.execute;
+    if (identity)
+      note(identity, isExecution ? (decodeCommandBody(code, new Uint8Array(body)) as ExecuteCommand).input : undefined);
     return submitWrite(identity, code, body, ...rest);
   };
 }

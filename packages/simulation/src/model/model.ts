@@ -1,5 +1,6 @@
 import type { Principal } from '@holdfast/frontend';
 import {
+  type Actor,
   type ClientCommand,
   type Command,
   decodeCommandBody,
@@ -12,16 +13,18 @@ import {
   type RequestOf,
   type Scope,
   scopeOfCommand,
+  sinceVersion,
 } from '@holdfast/protocol';
 import { decodeInput, decodeOutput, executableOf } from '@holdfast/redis/simulated';
 import type { ApplyObserver, Reply, SessionMachine } from '@holdfast/sessions';
 import { Violation } from '../invariants/violation.ts';
 import { isRefusal, type Resp } from '../redis/resp-client.ts';
+import { Actors } from './actors.ts';
 import { matches, show } from './compare.ts';
 import { type Deletion, idsNamedBy, isLogin, possiblyByUser } from './deletions.ts';
 import { causeInEffects, causeOfRevocation, Endings } from './endings.ts';
 import { History, isWithin, type Position } from './history.ts';
-import { Account, nameOfCommand, nameOfUnit } from './ledger.ts';
+import { Account, nameOfCommand, nameOfUnit, requestIdOf } from './ledger.ts';
 import { checkLoginEvictions, checkLoginTags } from './login-evictions.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
 import { staysDeleted } from './policies.ts';
@@ -61,12 +64,13 @@ export class Model {
   readonly oracle = new RestoreOracle(this.#history);
   readonly policies = new PolicyHistory(this.#history);
   readonly endings = new Endings(this.#history);
+  readonly actors = new Actors();
   /** The points in the history to which a backup can be restored, in order. */
   readonly points: Point[] = [];
   /** The running nodes' state machines. If a restore may either keep or drop a session, the model copies their choice. */
   machines = (): readonly SessionMachine[] => [];
   /** The events that a watch must report, except touches and expiries. */
-  readonly events: (Write['events'][number] & { readonly revision: number })[] = [];
+  readonly events: (Write['events'][number] & Partial<Actor> & { readonly revision: number })[] = [];
   /** The revision of each reported expiry event, keyed by the session's revision and ID, to detect duplicates. */
   readonly expiries = new Map<string, number>();
   /** The revision before each restore that brought sessions back. No watch may continue past one. */
@@ -116,11 +120,11 @@ export class Model {
   }
 
   /** Registers a client's call. Returns undefined if an identical request is still pending. */
-  open(name: string, describe: () => string): Account | undefined {
+  open(name: string, sender: Actor, describe: () => string): Account | undefined {
     const account = this.#accounts.get(name) ?? new Account(describe);
     if (account.isPending) return undefined;
     this.#accounts.set(name, account);
-    account.begin();
+    account.begin(sender);
     return account;
   }
 
@@ -132,8 +136,10 @@ export class Model {
     this.#accounts.clear();
   }
 
-  noteInput(identity: RequestIdentity, input: Uint8Array): void {
-    this.#inputs.set(requestIdOf(identity), input);
+  /** @param version the state machine version of the replica that has received the write */
+  noteWrite(identity: RequestIdentity, input: Uint8Array | undefined, version: number): void {
+    this.actors.noteSubmission(identity, version);
+    if (input !== undefined) this.#inputs.set(requestIdOf(identity), input);
   }
 
   readonly observer: ApplyObserver = (index, state, revisionOf, tombstoneOf) => {
@@ -226,6 +232,7 @@ export class Model {
   #follow(command: Command, step: Step, hasChanged: boolean): void {
     const { identity, reply } = step;
     const id = identity && requestIdOf(identity);
+    this.actors.checkVersion(identity, step.version);
     const isRepeat = id !== undefined && this.#applied.has(id);
     if (hasChanged && (isRepeat || !reply.ok)) {
       throw new Violation(isRepeat ? 'commands once' : 'errors are true', `${show(command)} writes: ${show(reply)}`);
@@ -291,9 +298,11 @@ export class Model {
     if (command.type === 'set-tags' && write.changes.size > 0)
       checkLoginTags(command, this.#history.at(order - 1), this.#history.at(order));
     if (isLogin(command, write.changes.size > 0)) this.oracle.loggedIn(possiblyByUser(command, scope));
-    this.#accounts
-      .get(nameOfCommand(command, scope))
-      ?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
+    const account = this.#accounts.get(nameOfCommand(command, scope));
+    if (write.events.some(({ type }) => type === 'delete'))
+      this.actors.checkEnding(step.identity, account?.senders ?? [], command);
+    if (command.type === 'store' && command.userLimit === null) this.actors.checkPlain(step.identity, command);
+    account?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
   }
 
   /** A deletion by user can miss unindexed sessions. Before version 4, it also stops at a byte limit. */
@@ -315,7 +324,7 @@ export class Model {
     // a client sends an identical request, the two would be reported as one write applied twice.
     if (this.#accounts.has(nameOfCommand(command)) && !this.#accounts.has(name))
       this.#accounts.set(name, new Account(() => show(rest)));
-    this.#accounts.get(name)?.allowOneMore();
+    this.#accounts.get(name)?.allowOneMore(this.#accounts.get(nameOfCommand(command))?.senders ?? []);
     return { ...command, ids: command.ids.slice(0, -left) };
   }
 
@@ -334,6 +343,7 @@ export class Model {
   #followEffects(command: EffectsCommand, step: Step): void {
     const { operations, causes, output, revision } = command;
     if (!step.reply.ok || (step.reply.answer as EffectsResult).outcome !== 'applied') return;
+    if (!operations.some(({ type }) => type === 'delete')) this.actors.checkPlain(step.identity, command);
     // A batch of plain SETs is logged without running on the leader, so treat each as a native store.
     if (revision === null && operations.every(({ type }) => type === 'store')) {
       const reply = { ok: true, operation: 'store', answer: {} } as const;
@@ -357,6 +367,8 @@ export class Model {
     const position = this.#commit(write, step, named);
     const units = this.#unitsOf(step.identity);
     if (units === undefined) return;
+    const senders = units.flatMap((unit) => (unit === undefined ? [] : { by: unit.principal.name, reason: null }));
+    if (write.events.some(({ type }) => type === 'delete')) this.actors.checkEnding(step.identity, senders, command);
     const replies = decodeOutput(output).map(({ reply }) => respOf(reply));
     // A proxy may batch the mix's commands with another workload's scripts, which use their own keys.
     const isWhole = !units.includes(undefined);
@@ -437,7 +449,7 @@ export class Model {
 
   #commit(
     { changes, events, deletions, dropped, ended }: Write,
-    { revision, identity }: Step,
+    { revision, identity, version }: Step,
     named: readonly string[] = [],
     byUser: readonly Deletion[] = [],
   ): Position {
@@ -445,7 +457,10 @@ export class Model {
     this.policies.noteDeletions(deletions, revision);
     this.endings.add(ended, identity?.actor);
     this.oracle.written(named, changes, byUser);
-    for (const event of events) this.events.push({ ...event, revision });
+    for (const { cause, ...event } of events) {
+      const hasDetails = cause !== undefined && version >= sinceVersion.eventDetails;
+      this.events.push({ ...event, revision, ...(hasDetails && { cause, ...identity?.actor }) });
+    }
     return this.#history.position;
   }
 }
@@ -464,8 +479,4 @@ function hasMoreConflicts(expected: Expected, reply: Reply): boolean {
   if (!reply.ok) return reply.failure.code === 'CONFLICT';
   const conflictsIn = (result: object): number => (result as { conflicts: number }).conflicts;
   return expected.ok && conflictsIn(reply.answer) > conflictsIn(expected.answer);
-}
-
-export function requestIdOf({ clientId, sequence }: RequestIdentity): string {
-  return `${Buffer.from(clientId).toString('latin1')}${sequence}`;
 }

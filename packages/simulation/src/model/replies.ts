@@ -2,6 +2,7 @@
 import {
   type ClientCommand,
   type EventCursor,
+  type EventDetails,
   isWrite,
   type ListFilter,
   type ListItem,
@@ -221,14 +222,13 @@ export function checkListing(
 export function checkEvents(
   model: Model,
   { from, filter }: Pick<RequestOf<'watch'>, 'from' | 'filter'>,
-  { events, next }: { readonly events: readonly Omit<SessionEvent, 'data' | 'order'>[]; readonly next: EventCursor },
+  { events, next }: { readonly events: readonly Reported[]; readonly next: EventCursor },
   scope?: Scope,
 ): void {
   if (from === null) return;
   const { id: only, prefix = '', user } = filter;
   const isWanted = (id: string, owner: string | null): boolean =>
     (user ?? owner) === owner && (only ?? id) === id && id.startsWith(prefix) && isWithin(scope, id);
-  const lineOf = ({ revision, type, id }: Omit<Model['events'][number], 'user'>): string => `${revision} ${type} ${id}`;
   const owed = model.events.filter(
     ({ revision, id, user: owner }) => revision >= from.revision && revision <= next.revision && isWanted(id, owner),
   );
@@ -262,4 +262,12 @@ export function checkEvents(
   const restore = model.restoredAfter.find((at) => from.revision <= at && (events.at(-1)?.revision ?? 0) > at);
   if (restore !== undefined) problem = `omits the restore after revision ${restore}`;
   if (problem !== undefined) throw new Violation('events match changes', `a watch of ${show(filter)} ${show(problem)}`);
+}
+
+/** An event as the protocol or the client's `watch` returns it. */
+type Reported = Omit<SessionEvent, 'data' | 'order'> & Partial<Record<keyof EventDetails, string | null>>;
+
+function lineOf(event: Reported | Model['events'][number]): string {
+  const { cause = null, by = null, reason = null } = ('details' in event && event.details) || event;
+  return `${event.revision} ${event.type} ${event.id}${event.type === 'delete' ? ` ${show([cause, by, reason])}` : ''}`;
 }

@@ -46,7 +46,12 @@ class ExpectedFailure {
 export class Write {
   readonly changes = new Map<string, Session | undefined>();
   /** The events that a watch must report, except touches and expiries. */
-  readonly events: { readonly type: string; readonly id: string; readonly user: string | null }[] = [];
+  readonly events: {
+    readonly type: string;
+    readonly id: string;
+    readonly user: string | null;
+    readonly cause?: string;
+  }[] = [];
   /** The sessions that this command has deleted under a policy, with the time. Undefined ends an earlier deletion. */
   readonly deletions = new Map<string, number | undefined>();
   readonly ended: Ended[] = [];
@@ -101,8 +106,8 @@ export class Write {
       if (session === undefined) continue;
       this.changes.set(id, undefined);
       this.deletions.set(id, isDeletion(this.#state, id, session.tags) ? this.#state.timeMs : undefined);
-      this.events.push({ type: 'delete', id, user: session.user });
       const cause = causeOf(id, session);
+      this.events.push({ type: 'delete', id, user: session.user, cause: cause ?? 'renamed' });
       if (cause !== undefined) this.ended.push({ id, session, cause });
       deleted += 1;
     }
@@ -218,7 +223,7 @@ export class Write {
     if (session === undefined) return 'missing';
     if (!this.#admit(id, user, userLimit, 'set-user')) {
       this.ended.push({ id, session: { ...session, user }, cause: 'rejected' });
-      this.remove([id], () => 'user-removed');
+      this.remove([id], () => (session.user === null ? 'rejected' : 'user-removed'));
       return 'rejected';
     }
     if (session.user !== user) this.#put(id, { ...session, user });

@@ -1,5 +1,5 @@
 /** What the Redis commands that begin with SESSION. mean, in terms of native operations. */
-import { type RequestOf, type Scope, storeCommand, type UserLimit } from '@holdfast/protocol';
+import { type Actor, cleanReason, type RequestOf, type Scope, storeCommand, type UserLimit } from '@holdfast/protocol';
 import { encodeText, idOf } from '@holdfast/redis/values';
 import type { Resp } from '../redis/resp-client.ts';
 import type { Unit, Words } from './redis-units.ts';
@@ -41,6 +41,13 @@ export function userWriteOf(unit: Unit): UserWrite | LoginWrite | undefined {
   if (name !== 'session.deluser') return undefined;
   const kept = optionOf([second, ...options], 'EXCEPT');
   return { type: 'revoke-keys', user: first, ...keysOf(unit), exceptId: kept === undefined ? null : idOfKey(kept) };
+}
+
+/** The token and the reason that the log must have if the command ends a session. */
+export function senderOf(unit: Unit): Actor {
+  const [name = '', , ...options] = unit.commands[0] ?? [];
+  const given = /^session\.(end|deluser)$/.test(name) ? optionOf(options, 'REASON') : undefined;
+  return { by: unit.principal.name, reason: cleanReason(Buffer.from(given ?? '', 'latin1').toString()) ?? null };
 }
 
 /** Reduces a transaction of SESSION.CREATE to the part that its arguments alone decide: no evictions, tags or limit. */

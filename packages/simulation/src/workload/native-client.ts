@@ -93,12 +93,13 @@ export class ClientProcess {
     request: R,
     timeoutMs?: number,
     requestId?: string,
+    reason?: string,
   ): Promise<Outcome<Answers[R['type']]>> {
     const { scheduler, profile } = this.#world;
     const deadlineMs =
       scheduler.nowMs + (timeoutMs ?? totalWaitMs(timeouts.requestMs, electionTimeoutMs(profile.tickMs)));
     this.#openCalls += 1;
-    const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }) };
+    const options = { ...(timeoutMs !== undefined && { timeoutMs }), ...(requestId && { requestId }), reason };
     const outcome = await outcomeOf(this.client.execute(request, options));
     this.#openCalls -= 1;
     if (outcome.ok) this.#countMove();

@@ -165,6 +165,9 @@ export function newCounts() {
     /** Endings that a user's history had to list, and histories that lacked earlier ones. */
     checkedEndings: 0,
     historyGaps: 0,
+    /** Deletions that the log has with their token and reason, and those that came too early for that. */
+    namedSenders: 0,
+    unnamedSenders: 0,
   };
 }
 
