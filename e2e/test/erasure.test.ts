@@ -1,0 +1,75 @@
+/** After the runbook for an erasure request and the retention period, nothing returns the user's data. */
+import assert from 'node:assert/strict';
+import { Redis } from 'ioredis';
+import { withThresholds } from '../../packages/base/src/index.ts';
+import type { EmbeddedNode } from '../../packages/node/src/index.ts';
+import { useRealNodes } from '../../test-kit/src/real-nodes.ts';
+import { sleep } from '../../test-kit/src/waiting.ts';
+
+const RETENTION_MS = 1_500;
+const [USER, DEVICE, ADDRESS] = ['ann-4711', 'Phone-of-Ann', '192.0.2.77'];
+const personal = new RegExp([USER, DEVICE, ADDRESS].join('|'));
+const paths = [
+  ...[`history?user=${USER}`, 'sessions?withData&db=all', 'stats', 'slowlog', 'cluster'],
+  ...Array.from({ length: 12 }, (_, at) => `events?touches&fromRevision=${at + 1}`),
+].map((path) => `/v1/${path}`);
+
+/** The routes and commands that return personal data. */
+async function sources(node: EmbeddedNode, redis: Redis): Promise<string[]> {
+  const texts = new Map<string, string>();
+  const get = async (path: string): Promise<void> => {
+    const response = await fetch(`http://${node.http}${path}`);
+    assert.ok([200, 410].includes(response.status), `${path}: ${response.status}`);
+    // A stream of events has no end.
+    const reader = response.body?.getReader() ?? assert.fail();
+    const timer = path.includes('events') ? setTimeout(() => reader.cancel(), 100) : undefined;
+    let text = '';
+    for (let part = await reader.read(); !part.done; part = await reader.read()) text += Buffer.from(part.value);
+    clearTimeout(timer);
+    // The history repeats the user that was asked for.
+    texts.set(path.replace(/\?.*/, '') + texts.size, text.replace(`{"user":"${USER}"`, ''));
+  };
+  await Promise.all([...paths, '/metrics'].map(get));
+  for (const line of ['SLOWLOG GET 500', 'INFO everything', 'CLIENT LIST', 'KEYS *', `SESSION.LIST ${USER} WITHVALUES`])
+    texts.set(line, JSON.stringify(await redis.call(...(line.split(' ') as [string]))));
+  const found = [...texts].filter(([, text]) => personal.test(text)).map(([name]) => name.replace(/\d+$/, ''));
+  return [...new Set(found)].sort();
+}
+
+for (const backend of ['disk', 'memory']) {
+  describe(`an erasure with --backend ${backend}`, () => {
+    const listen = '127.0.0.1:0';
+    const { start, stopAll } = useRealNodes({
+      ...{ listen, http: { listen }, redis: { listen }, backend, diskReserveBytes: 0 },
+      ...{ historyRetentionMs: RETENTION_MS, slowlogThresholdMs: 0 },
+    });
+
+    it('is complete after the retention period, without further writes and after a restart', () =>
+      withThresholds({ 'sessions.eventAgeMsMin': 0 }, async () => {
+        const withNode = async (use: (node: EmbeddedNode, redis: Redis) => Promise<void>): Promise<void> => {
+          const node = await start('n1');
+          const redis = new Redis(`redis://${node.redis}`);
+          await use(node, redis).finally(() => redis.disconnect());
+          await stopAll();
+        };
+        await withNode(async (node, redis) => {
+          const value = JSON.stringify({ address: ADDRESS });
+          for (const key of ['shop:login:1', 'shop:login:2'])
+            await redis.call('SESSION.CREATE', key, USER, value, 'PX', 60_000, 'DEVICE', DEVICE, 'ADDRESS', ADDRESS);
+          await redis.call('SESSION.CHECK', 'shop:login:1', USER, 'PX', 600_000);
+          const whileLoggedIn = await sources(node, redis);
+          assert.ok(whileLoggedIn.includes('/v1/sessions'), `${whileLoggedIn}`);
+          await redis.call('SESSION.END', 'shop:login:2', 'REASON', `asked by ${USER}`);
+          assert.equal(await node.client().deleteByUser(USER, { reason: 'erasure request' }), 1);
+          const remaining = await sources(node, redis);
+          assert.ok(
+            remaining.every((name) => ['/v1/events', '/v1/history'].includes(name)),
+            `${remaining}`,
+          );
+          await sleep(RETENTION_MS + 100);
+          assert.deepEqual(await sources(node, redis), []);
+        });
+        await withNode(async (node, redis) => assert.deepEqual(await sources(node, redis), []));
+      }));
+  });
+}
