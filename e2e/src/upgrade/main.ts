@@ -14,6 +14,7 @@ import { freePort } from '../../../test-kit/src/free-port.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../stress-tests/output.ts';
+import { endsWithReason, upgradesWithReasons } from './actors.ts';
 import { refusesLimitPrefix, servesLimitPrefix } from './limit-prefix.ts';
 import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { refusesPolicies, servesPolicies } from './policies.ts';
@@ -36,6 +37,7 @@ assert.ok(isPrevious, 'only version 0.10.0 can be upgraded node by node: use the
 const versions = [PREVIOUS_VERSION, ...Object.keys(fixtures).map(Number).reverse()];
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
+  reasons: upgradesWithReasons,
   proxies: upgradesWithProxies,
   ...Object.fromEntries(versions.map((version) => [`v${version}`, () => upgradesFrom(version)])),
 };
@@ -49,6 +51,7 @@ async function checkVersion(cluster: LoadedCluster, processes: ClusterProcess, v
   else for (const address of listeners) await refusesStreams(address);
   await (version >= sinceVersion.limitPrefix ? servesLimitPrefix : refusesLimitPrefix)(processes.addresses);
   await (version >= sinceVersion.policies ? servesPolicies : refusesPolicies)(processes.addresses, listeners);
+  await endsWithReason(processes.addresses, version >= sinceVersion.actors);
 }
 
 /** Initial members of both releases must compute the same first state. */
@@ -111,12 +114,14 @@ async function upgradesFrom(version: number): Promise<void> {
   await cluster.catchUp(n1, HOLD);
   await replace(n2, HOLD);
   await cluster.catchUp(n3, HOLD, released);
+  await endsWithReason(processes.addresses, false);
   await verify('each release catches up from the log and from a snapshot of the other');
   await replace(n3, HOLD);
   await checkVersion(cluster, processes, version);
   await verify('upgrade');
 
   for (const node of [n1, n2, n3]) await replace(node, HOLD, released);
+  await endsWithReason(processes.addresses, false);
   await verify('rollback');
 
   for (const node of [n1, n2, n3]) await replace(node, node === n1 ? HOLD : []);
@@ -136,7 +141,7 @@ async function upgradesFrom(version: number): Promise<void> {
   await n1.stop();
   const refused = await holdfast(['downgrade', '--data', n1.dataDirectory]);
   assert.match(refused.stderr, /which the previous release cannot run/);
-  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*newer release/s);
+  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*version 10/s);
   await cluster.start(n1, []);
   await verify('a refused rollback after the switch');
 }

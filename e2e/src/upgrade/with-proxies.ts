@@ -8,6 +8,7 @@ import { settled } from '../failure-detection/settled.ts';
 import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
+import { namesTokenThrough } from './actors.ts';
 import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { LoginRecords } from './login-records.ts';
 import { servesPolicies } from './policies.ts';
@@ -111,6 +112,7 @@ export async function upgradesWithProxies(): Promise<void> {
     await cluster.start(node, []);
   }
   await untilSwitched(processes.nodes);
+  await namesTokenThrough([late.address, early.address], processes.addresses);
   await logins.check();
   await servesPolicies(processes.addresses, [late.address, early.address]);
   await servesStreams([late.address, early.address]);
