@@ -44,8 +44,8 @@ final class AccountEvents
     }
 
     /**
-     * Notices a user who changes the password without a session, as with an API token. A new hash alone says nothing,
-     * because a login can rehash the password.
+     * Notices that the request's user has a new password, also with an API token, or through another instance of the
+     * model. Another user's new hash says nothing, because a login can rehash the password.
      *
      * @param array{Model} $payload
      */
@@ -56,9 +56,7 @@ final class AccountEvents
             return;
         }
         foreach (app(Guards::class)->of($user) as $guard) {
-            if (!$guard->isLoggedInAs($user)) {
-                $guard->endAll($user, Reason::PASSWORD_CHANGE);
-            }
+            $guard->passwordWasSaved($user);
         }
     }
 

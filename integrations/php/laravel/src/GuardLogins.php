@@ -37,6 +37,7 @@ final class GuardLogins extends SessionLogins
     private bool $isOutside = false;
     private bool $hasFailed = false;
     private bool $hasRecalled = false;
+    private bool $hasSavedPassword = false;
     private bool $isBasicAttempt = false;
     /** The user whose credentials this request has presented. */
     private mixed $validated = null;
@@ -132,12 +133,14 @@ final class GuardLogins extends SessionLogins
         }
     }
 
-    /** @internal */
-    public function isLoggedInAs(Authenticatable $user): bool
+    /** @internal If this request is one of the user's devices, `settle` spares it, and ends the others. */
+    public function passwordWasSaved(Authenticatable $user): void
     {
-        $id = session($this->guard->getName());
-
-        return $this->isOpen && $id !== null && !$this->isBasic() && $id == $user->getAuthIdentifier();
+        if ($this->id === $this->textOf($user->getAuthIdentifier())) {
+            $this->hasSavedPassword = true;
+        } else {
+            $this->endAll($user, Reason::PASSWORD_CHANGE);
+        }
     }
 
     /** @internal With `$isDeferred`, the logins end with the request, which may yet log another user in. */
@@ -269,7 +272,8 @@ final class GuardLogins extends SessionLogins
             return;
         }
         [$id, $hash] = $this->passwordOf($user);
-        if ($id !== $this->id || $id !== $this->password[0] || $hash === $this->password[1]) {
+        $isSame = $hash === $this->password[1] && !$this->hasSavedPassword;
+        if ($id !== $this->id || $id !== $this->password[0] || $isSame) {
             return;
         }
         // The request may have hidden the password, or failed to save the new one.

@@ -281,6 +281,23 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertSame(['stancl/tenancy'], $warnings);
     }
 
+    public function testPasswordThatIsSavedThroughAnotherInstance(): void
+    {
+        Route::get('/save/a/copy', fn () => [User::find(Auth::id())->update(['password' => bcrypt('another')])])->middleware('web');
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        $this->visit('desk', '/save/a/copy')->assertOk();
+        $this->assertSame(['ann', null], [$this->visit('desk', '/')['user'], $this->visit('laptop', '/')['user']]);
+    }
+
+    public function testRehashAtARepeatedLoginEndsNoDevice(): void
+    {
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        // Laravel 11 and later do this by themselves when the cost of hashes has changed.
+        app('events')->listen(fn (Illuminate\Auth\Events\Validated $event) => $event->user->update(['password' => bcrypt('secret')]));
+        $this->visit('desk', '/login/ann?password=secret')->assertOk();
+        $this->assertSame('ann', $this->visit('laptop', '/')['user']);
+    }
+
     public function testWrongLimit(): void
     {
         config(['holdfast.limit' => 'two']);

@@ -15,7 +15,8 @@ Route::get('/outside', function () {
     return ['user' => Auth::user()?->name];
 })->middleware(Illuminate\Cookie\Middleware\EncryptCookies::class);
 
-$updateProfile = fn () => [Auth::user()->update(request('password') ? ['password' => bcrypt(request('password'))] : ['remember_token' => uniqid()])];
+// As route model binding does, this loads another instance of the user.
+$updateProfile = fn () => [User::find(Auth::id())->update(request('password') ? ['password' => bcrypt(request('password'))] : ['remember_token' => uniqid()])];
 Auth::viaRequest('bearer', fn () => User::named(request()->bearerToken()));
 Route::get('/api/profile', $updateProfile)->middleware('auth:api');
 Route::post('/profile', $updateProfile)->middleware(['web', 'auth']);
