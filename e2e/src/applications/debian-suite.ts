@@ -8,6 +8,7 @@ import { Program } from '../program.ts';
 import { cache } from './install.ts';
 
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
+const experimental = /^(.+)\/experimental$/;
 
 interface DebianSuite {
   /** Holds `usr`, with the packages and all that they depend on, down to the C library. */
@@ -28,12 +29,16 @@ function mirror(): string | undefined {
 }
 
 /** Downloads with an apt state of its own, in which nothing is installed. Resolves to the files. */
-async function download(state: string, source: string, packages: readonly string[]): Promise<string[]> {
+async function download(state: string, uri: string, suite: string, packages: readonly string[]): Promise<string[]> {
   const archives = join(state, 'archives');
   for (const folder of ['lists/partial', 'archives/partial', 'empty'])
     await mkdir(join(state, folder), { recursive: true });
   await writeFile(join(state, 'status'), '');
-  await writeFile(join(state, 'sources.list'), `deb [signed-by=${KEYRING}] ${source} main\n`);
+  const patterns = packages.flatMap((name) => experimental.exec(name)?.[1] ?? []);
+  const suites = patterns.length === 0 ? [suite] : [suite, 'experimental'];
+  await writeFile(join(state, 'sources.list'), suites.map((name) => `deb [signed-by=${KEYRING}] ${uri} ${name} main\n`));
+  const pins = patterns.map((pattern) => `Package: ${pattern}\nPin: release a=experimental\nPin-Priority: 900\n\n`);
+  await writeFile(join(state, 'preferences'), pins);
   const options = Object.entries({
     'Dir::State': state,
     'Dir::State::status': join(state, 'status'),
@@ -41,6 +46,7 @@ async function download(state: string, source: string, packages: readonly string
     'Dir::Cache::archives': archives,
     'Dir::Etc::sourcelist': join(state, 'sources.list'),
     'Dir::Etc::sourceparts': join(state, 'empty'),
+    'Dir::Etc::preferences': join(state, 'preferences'),
     'Dir::Etc::preferencesparts': join(state, 'empty'),
     'Acquire::Retries': 3,
     'Acquire::IndexTargets::deb::DEP-11::DefaultEnabled': false,
@@ -50,7 +56,8 @@ async function download(state: string, source: string, packages: readonly string
   const apt = (...words: string[]) =>
     new Program(['apt-get', '-qq', '-c', join(state, 'apt.conf'), ...options, ...words]).succeeded();
   await apt('update', '--error-on=any');
-  await apt('install', '--yes', '--download-only', '--no-install-recommends', ...packages);
+  const names = packages.filter((name) => !experimental.test(name));
+  await apt('install', '--yes', '--download-only', '--no-install-recommends', ...names);
   return (await readdir(archives)).filter((file) => file.endsWith('.deb')).map((file) => join(archives, file));
 }
 
@@ -65,6 +72,7 @@ async function redirectLinks(folder: string, root: string): Promise<void> {
 
 /**
  * @param suite such as `trixie`. The packages of `sid` change daily, so they are unpacked again each month.
+ * @param packages An entry such as `php-symfony-*` followed by `/experimental` names no package, but takes those that match from there.
  * @param adjust makes further changes in `folder`, which then becomes `root`. No package's installation script runs.
  */
 export function debianSuite(
@@ -84,7 +92,7 @@ export function debianSuite(
     const state = await mkdtemp(`${root}-`);
     try {
       const folder = join(state, 'root');
-      for (const file of await download(state, `${uri} ${suite}`, packages))
+      for (const file of await download(state, uri, suite, packages))
         await new Program(['dpkg-deb', '--extract', file, folder]).succeeded();
       await redirectLinks(folder, root);
       await adjust?.(folder, root);

@@ -54,5 +54,10 @@ function phpSuite(name: string, packages: readonly string[]): PhpSuite {
 
 export const stablePhp = phpSuite('trixie', frameworks);
 export const newestPhp = phpSuite('sid', frameworks);
+/** Laravel's packages do not admit Symfony 8. */
+export const symfony8Php = phpSuite('sid', [
+  ...frameworks.filter((name) => name !== 'php-laravel-framework'),
+  'php-symfony-*/experimental',
+]);
 /** Later suites lack PHP_CodeSniffer. */
 export const lintingPhp = phpSuite('bookworm', ['php-cli', 'php-codesniffer']);
