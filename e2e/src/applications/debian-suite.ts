@@ -36,7 +36,10 @@ async function download(state: string, uri: string, suite: string, packages: rea
   await writeFile(join(state, 'status'), '');
   const patterns = packages.flatMap((name) => experimental.exec(name)?.[1] ?? []);
   const suites = patterns.length === 0 ? [suite] : [suite, 'experimental'];
-  await writeFile(join(state, 'sources.list'), suites.map((name) => `deb [signed-by=${KEYRING}] ${uri} ${name} main\n`));
+  await writeFile(
+    join(state, 'sources.list'),
+    suites.map((name) => `deb [signed-by=${KEYRING}] ${uri} ${name} main\n`),
+  );
   const pins = patterns.map((pattern) => `Package: ${pattern}\nPin: release a=experimental\nPin-Priority: 900\n\n`);
   await writeFile(join(state, 'preferences'), pins);
   const options = Object.entries({

@@ -25,12 +25,13 @@ const run = (command: readonly string[], cwd: string, env = process.env): Promis
 
 /** The libraries that Debian supplies in Composer's place, with their versions, so that the packages' ranges are checked. */
 async function librariesOf(suite: PhpSuite): Promise<Record<string, string>> {
-  const code = String.raw`require 'Illuminate/autoload.php';
-    echo Illuminate\Foundation\Application::VERSION, ' ', Symfony\Component\HttpKernel\Kernel::VERSION;`;
+  const code = String.raw`$hasLaravel = @include 'Illuminate/autoload.php';
+    require_once 'Symfony/Bundle/FrameworkBundle/autoload.php';
+    echo $hasLaravel ? Illuminate\Foundation\Application::VERSION : '', ' ', Symfony\Component\HttpKernel\Kernel::VERSION;`;
   const [laravel = '', symfony = ''] = (await runProgram(suite.php('-r', code))).stdout.split(' ');
   const components = ['framework-bundle', 'security-bundle', 'http-foundation', 'http-kernel'];
   return {
-    'laravel/framework': laravel,
+    ...(laravel !== '' && { 'laravel/framework': laravel }),
     'psr/log': '3.0.0',
     ...Object.fromEntries(components.map((name) => [`symfony/${name}`, symfony])),
   };

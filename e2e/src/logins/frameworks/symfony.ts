@@ -1,15 +1,17 @@
 import { rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { newestPhp, type PhpSuite, stablePhp } from '../../applications/php-suites.ts';
-import { casesOfLaterRules, casesOfSupport, type Framework, type Removal } from '../framework.ts';
+import { newestPhp, type PhpSuite, stablePhp, symfony8Php } from '../../applications/php-suites.ts';
+import type { Variant } from '../cases/index.ts';
+import type { Removal } from '../framework.ts';
 import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage, sharedRemovals } from './php.ts';
+import * as own from './symfony-cases.ts';
+import * as firewalls from './symfony-firewall-cases.ts';
 
 /** @param query selects the client. The manual's block for cluster mode has it already. */
-function variant(suite: PhpSuite, query = ''): Framework {
+function variant(suite: PhpSuite, query = ''): Variant {
   const isCluster = query.includes('cluster');
   return {
     source: PHP_SOURCE,
-    notYet: [...casesOfLaterRules, ...casesOfSupport],
     install: suite.install,
     lint: lintPhp,
     prepare: ({ shared, source, origin }) => requirePackage('symfony', shared, { suite, source, origin }),
@@ -17,13 +19,16 @@ function variant(suite: PhpSuite, query = ''): Framework {
       'holdfast.yaml': ['symfony'],
       'devices.php': ['symfony-devices'],
       'devices.html.twig': ['symfony-devices-view'],
+      'reset.php': ['symfony-reset'],
+      'authenticated.php': ['symfony-authenticated'],
+      'tenants.php': ['symfony-tenants'],
     },
     replacements: ({ LOGINS_URL }) => ({
       [`redis://:TOKEN@127.0.0.1:6379${isCluster ? query : ''}`]:
         LOGINS_URL + (LOGINS_URL === 'memory://' ? '' : query),
     }),
     async command({ workspace, directory, settings }) {
-      const { LOGINS_URL, SESSIONS_URL, LIMIT, MAX_AGE_S, PORT } = settings;
+      const { LOGINS_URL, SESSIONS_URL, LIMIT, MAX_AGE_S, PORT, TENANT, ADDRESSES } = settings;
       const write = (file: string, content: object) => writeFile(join(directory, file), JSON.stringify(content));
       const url = SESSIONS_URL + query;
       if (LOGINS_URL === '') {
@@ -31,21 +36,41 @@ function variant(suite: PhpSuite, query = ''): Framework {
         await rm(join(directory, 'devices.php'));
       } else {
         await symlink(join(workspace.shared, 'vendor'), join(directory, 'vendor'));
-        await write('settings.yaml', { holdfast: { limit: LIMIT, lifetime: MAX_AGE_S, sessions: { url } } });
+        const holdfast = {
+          ...(TENANT ? { user: 'LastingId', user_limit: 'UserLimit' } : { limit: LIMIT }),
+          ...(ADDRESSES === '0' && { addresses: false }),
+          lifetime: MAX_AGE_S,
+          sessions: { url },
+        };
+        await write('settings.yaml', { holdfast });
       }
       return phpApplication('symfony', PORT, suite);
     },
-    transition: (_, users) => [
-      ...['sh', '-c', `printf '%s\\n' ${users.join(' ')} > users.txt && exec "$@"`, 'sh'],
-      ...suite.php(phpProgram('symfony'), 'holdfast:transition', 'users.txt'),
+    transition: ({ settings: { TENANT } }, users) => [
+      ...['sh', '-c', `printf '${TENANT ? `${TENANT}:` : ''}%s\\n' ${users.join(' ')} > users.txt && exec "$@"`, 'sh'],
+      ...suite.php(phpProgram('symfony'), 'holdfast:transition', 'users.txt', ...(TENANT ? ['--tenant', TENANT] : [])),
     ],
     cookies: { session: 'PHPSESSID', login: 'holdfast_login_main' },
     isCluster,
     notApplicable: { 'odd-user': "Symfony's identifiers are always text" },
+    ownCases: {
+      'firewalls-impersonation': { run: firewalls.impersonation },
+      'firewalls-independent': { run: firewalls.independentLogins },
+      'firewalls-endings': { run: firewalls.endings },
+      'firewalls-previous-release': { run: firewalls.besidePreviousRelease, isSlow: true, needs: 'tap' },
+      'second-factor': { run: own.secondFactor },
+      'own-authenticator': { run: own.ownAuthenticator },
+      'changed-password': { run: own.changedPassword },
+      'fos-user': { run: own.fosUser },
+      'late-proof': { run: own.lateProof },
+      'lasting-ids': { run: own.lastingIds, isSlow: true },
+      startup: { run: (site) => own.startup(site, suite), isSlow: true },
+    },
   };
 }
 
 const firewall = 'symfony/src/FirewallLogins.php';
+const session = 'symfony/src/ContextSession.php';
 const subscriber = 'symfony/src/LoginsSubscriber.php';
 const removals: readonly Removal[] = [
   ...sharedRemovals,
@@ -53,18 +78,52 @@ const removals: readonly Removal[] = [
   removal(
     'rule-2',
     'emptying a refused session',
-    [firewall, '$session->replace($kept);', ''],
-    [firewall, '$session->invalidate();', '$session->remove($this->tokenField);'],
+    [session, '$session->replace(', 'count('],
+    [session, '$session->invalidate();', '$session->remove($this->tokenField);'],
   ),
-  removal('rule-5', 'a new session ID for a new secret', [firewall, '$session->migrate(true);', '']),
+  removal('rule-5', 'a new session ID for a new secret', [session, '$session->migrate(true);', '']),
   removal('rule-8', 'ignoring tokens', [subscriber, 'self::isStateless($event))', 'false)']),
   removal('rule-9', 'forgetting the user', [firewall, '$this->ignoreToken();', 'return;']),
   removal('password', 'noticing a new password', [firewall, '$this->renewAndEndOthers();', '']),
+  removal('rule-12', 'a check outside the firewalls', [subscriber, '$this->loads?->', 'null?->']),
+  removal('rule-14', "an authenticator's proof", [subscriber, "Token(), $proof === 'credentials')", 'Token(), false)']),
+  removal('rule-15', 'the function for users', [
+    'symfony/src/Connections.php',
+    '($this->user)()($user)',
+    '$user->name',
+  ]),
+  removal('rule-17', 'recording a token before the response', [
+    subscriber,
+    '$logins->settleRecords($event->getResponse());',
+    '',
+  ]),
+  removal('firewalls-impersonation', 'the other firewalls', [firewall, '$other !== $this &&', 'false &&']),
+  removal('firewalls-independent', 'the kind of user', [firewall, '$this->ids->kind', '$this->name']),
+  removal('firewalls-endings', 'ending a lost login', [firewall, '$this->abandon(', 'is_bool(']),
+  removal('second-factor', 'keeping the record pending', [firewall, '= $awaits && !$isDevice', '= false']),
+  removal('own-authenticator', "looking for the header's use", [
+    subscriber,
+    'self::usedHeader($authenticator, $event)',
+    'true',
+  ]),
+  removal('fos-user', "FOSUserBundle's login", ['symfony/src/AddOns.php', '?->markAsAuthenticated(', '?->devicesOf(']),
+  removal('startup', "checking Symfony's internals", [
+    'symfony/src/HoldfastSymfonyBundle.php',
+    'SymfonyInternals::check();',
+    '',
+  ]),
 ];
 
-export const symfonyVariants: Readonly<Record<string, Framework>> = {
-  'Symfony 6.4 on phpredis': { ...variant(stablePhp), removals, installations: ['file', 'git'], isInCi: true },
+export const symfonyVariants: Readonly<Record<string, Variant>> = {
+  'Symfony 6.4 on phpredis': {
+    ...variant(stablePhp),
+    removals,
+    keptByFramework: { 'rule-16': 'Symfony has no hook for a reset or a deleted account, so the page shows the call' },
+    installations: ['file', 'git'],
+    isInCi: true,
+  },
   'Symfony 6.4 on Predis': { ...variant(stablePhp, '?class=Predis%5CClient'), env: { REDIS_CLIENT: 'predis' } },
   'Symfony (newest) on phpredis': variant(newestPhp),
   'Symfony (newest) on a cluster client': variant(newestPhp, '?redis_cluster=1'),
+  'Symfony 8 on phpredis': variant(symfony8Php),
 };

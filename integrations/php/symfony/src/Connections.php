@@ -4,6 +4,7 @@ declare(strict_types=1);
 
 namespace Holdfast\Symfony;
 
+use Closure;
 use Holdfast\Logins\Connection;
 use Holdfast\Logins\LoginsException;
 use Holdfast\Logins\Records;
@@ -19,11 +20,16 @@ final class Connections
     private array $connections = [];
     private readonly bool $isTest;
 
-    /** @param array<string, mixed> $config */
+    /**
+     * @param array<string, mixed> $config
+     * @param ?Closure(): callable $user returns the service that `holdfast.user` names, and `$userLimit` likewise
+     */
     public function __construct(
         #[\SensitiveParameter] private readonly array $config,
         private readonly string $environment,
         private readonly LoggerInterface $logger,
+        private readonly ?Closure $user = null,
+        private readonly ?Closure $userLimit = null,
     ) {
         $this->isTest = $environment === 'test' && PHP_SAPI === 'cli';
     }
@@ -39,8 +45,10 @@ final class Connections
         return new Records(
             $this->to((string) $this->config[$this->isTest ? 'test_url' : 'url']),
             $context === 'main' ? $prefix : "$prefix$context:",
-            $this->config['limit'],
+            $this->userLimit === null ? $this->config['limit'] : fn (object $user) => ($this->userLimit)()($user),
             $this->config['lifetime'],
+            $this->user === null ? null : fn (object $user) => ($this->user)()($user),
+            (bool) $this->config['addresses'],
         );
     }
 

@@ -4,78 +4,50 @@ declare(strict_types=1);
 
 namespace Holdfast\Symfony;
 
-use Closure;
-use Error;
 use Holdfast\Logins\Login;
+use Holdfast\Logins\Reason;
 use Holdfast\Logins\Records;
 use Holdfast\Logins\SessionLogins;
 use Psr\Log\LoggerInterface;
-use Symfony\Component\HttpFoundation\Cookie;
 use Symfony\Component\HttpFoundation\Request;
-use Symfony\Component\HttpFoundation\RequestStack;
 use Symfony\Component\HttpFoundation\Response;
-use Symfony\Component\HttpFoundation\Session\Session;
-use Symfony\Component\Security\Core\Authentication\Token\Storage\TokenStorageInterface;
-use Symfony\Component\Security\Core\Authentication\Token\SwitchUserToken;
+use Symfony\Component\HttpKernel\Exception\HttpException;
 use Symfony\Component\Security\Core\Authentication\Token\TokenInterface;
 use Symfony\Component\Security\Core\Exception\AuthenticationException;
-use Symfony\Component\Security\Core\User\EquatableInterface;
-use Symfony\Component\Security\Core\User\PasswordAuthenticatedUserInterface;
-use Symfony\Component\Security\Http\RememberMe\ResponseListener;
-use TypeError;
+use Symfony\Component\Security\Core\User\UserInterface;
 
 /** One request's logins in one firewall, or in the firewalls that share a context. */
 final class FirewallLogins extends SessionLogins
 {
-    /** @internal The request's attribute that makes a firewall save its token in the session. */
-    public const FIREWALL_RUN = '_security_firewall_run';
-    /** The default of `remember_me`. */
-    private const REMEMBER_SECONDS = 31_536_000;
-
-    private readonly string $tokenField;
-    private readonly string $field;
-    private readonly string $cookie;
+    private readonly LoginCookie $cookie;
     private bool $isOpen = false;
     /** The request's token is not a login, so the session keeps the one that it has. */
     private bool $isIgnored = false;
-    private bool $hasNewSecret = false;
-    /** The login is from before the package, so it may be remembered although it lacks the package's cookie. */
-    private bool $isOldLogin = false;
-    /** @var ?array{int, string, ?string, bool, ?string} the expiry, path, domain, Secure and SameSite of the cookie */
-    private ?array $remembered = null;
-    /** @var ?array{string, string} the session's user, and the password's hash that the firewall compares */
-    private ?array $password = null;
+    private bool $hasLoggedIn = false;
+    private bool $isDeauthenticated = false;
+    /** The record was created for a password whose second factor is missing, so it must stay pending. */
+    private bool $isIncomplete = false;
+    /** The user as the session had it, whose password the firewall compares. */
+    private ?UserInterface $sessionUser = null;
 
     public function __construct(
         Records $records,
         LoggerInterface $logger,
         string $context,
-        private readonly TokenStorageInterface $tokens,
-        private readonly RequestStack $requests,
-        private readonly ?int $ttl,
+        private readonly Logins $logins,
+        private readonly ContextSession $session,
+        private readonly UserIds $ids,
     ) {
-        parent::__construct($records, $logger);
-        $this->tokenField = "_security_$context";
-        $this->field = "_holdfast_$context";
-        $this->cookie = 'holdfast_login_' . preg_replace('/\W/', '_', $context);
+        parent::__construct($records, $logger, $context);
+        $this->cookie = new LoginCookie($context);
     }
 
     public function start(): void
     {
-        if (!$this->isOpen) {
-            return;
-        }
-        // This makes a lazy firewall authenticate.
-        $token = $this->tokens->getToken();
-        if (!$this->savesToken()) {
-            return;
-        }
-        if ($token?->getUser() === null) {
-            $this->logOut();
-        } elseif ($token->getUserIdentifier() !== $this->user()) {
-            foreach (self::loginsOf($token) as $login) {
-                $this->enter($login->user, false, $this->sessionSeconds(), null);
-            }
+        if ($this->isOpen) {
+            // This makes a lazy firewall authenticate.
+            $this->session->currentToken();
+            $this->followToken();
         }
     }
 
@@ -83,10 +55,21 @@ final class FirewallLogins extends SessionLogins
     {
         $this->start();
 
-        return parent::isConfirmed();
+        return $this->isInUse() && parent::isConfirmed();
     }
 
-    /** @internal Checks the login of the session, before the firewall reads it. */
+    public function markAsAuthenticated(mixed $user): void
+    {
+        $before = $this->chain[0] ?? null;
+        parent::markAsAuthenticated($user);
+        // The call has turned an impersonation into a device, which may still lack its second factor.
+        if (($this->chain[0] ?? null) !== $before && AddOns::awaitsSecondFactor($this->session->currentToken())) {
+            $this->isIncomplete = true;
+            $this->save(false);
+        }
+    }
+
+    /** @internal Checks the login of the session, before anybody reads it. */
     public function open(): void
     {
         if ($this->isOpen) {
@@ -96,23 +79,20 @@ final class FirewallLogins extends SessionLogins
         if (!$this->request()->hasPreviousSession()) {
             return;
         }
-        $this->untracked(function (): void {
-            $session = $this->request()->getSession();
-            // The firewall also ignores a token that cannot be read, as when its user's class has been renamed.
-            try {
-                $token = @unserialize((string) $session->get($this->tokenField));
-            } catch (TypeError) {
+        $this->session->untracked(function (): void {
+            $token = $this->session->storedToken();
+            if ($token === null) {
                 return;
             }
-            if (!$token instanceof TokenInterface || $token->getUser() === null) {
+            $state = $this->session->state();
+            $known = array_column($state['chain'] ?? [], 0);
+            $found = $this->guarded(fn () => $this->ids->loginsOf($token, $known));
+            if ($this->admitIncomplete($token, $state, $found[0]) || !$this->admitSession($state, ...$found)) {
                 return;
             }
-            $state = $session->get($this->field);
-            if ($this->admitSession($state, ...self::loginsOf($token))) {
-                $this->remembered = $state['remembered'] ?? null;
-                $this->isOldLogin = $this->chain[0]->secret === null;
-                $this->password = self::passwordOf($token);
-            }
+            $this->cookie->resume($state['remembered'] ?? null, isOldLogin: $this->chain[0]->secret === null);
+            $this->sessionUser = $token->getUser();
+            $this->outlast($this->session->seconds());
         });
     }
 
@@ -120,204 +100,253 @@ final class FirewallLogins extends SessionLogins
      * @internal Checks the login of a valid "remember me" cookie.
      * @throws AuthenticationException which makes the firewall delete that cookie, and continue without a user
      */
-    public function recall(string $user): void
+    public function recall(TokenInterface $token): void
     {
-        if (!$this->admitRemembered($user, $this->cookie)) {
+        $user = $this->guarded(fn () => $this->ids->ofToken($token));
+        if (!$this->admitRemembered($user, $this->cookie->name, $this->session->seconds())) {
             throw new AuthenticationException('This login has ended.');
         }
-        $this->store(true);
+        $this->save(true);
     }
 
     /** @internal */
     public function loggedIn(TokenInterface $token, bool $isAuthenticated): void
     {
-        // Security::login() can name another firewall than the request's.
-        $this->open();
+        $this->hasLoggedIn = true;
         if ($isAuthenticated) {
             // A login can rehash the password, which is no change.
-            $this->password = null;
+            $this->sessionUser = null;
         }
-        $cookie = $this->request()->attributes->get(ResponseListener::COOKIE_ATTR_NAME);
-        $rememberedFor = $cookie?->getValue() ? $cookie->getMaxAge() : null;
-        $user = $this->guarded(fn () => Login::userOf($token->getUserIdentifier()));
-        // A login without a record must not be remembered.
-        $this->request()->attributes->remove(ResponseListener::COOKIE_ATTR_NAME);
-        $this->enter($user, $isAuthenticated, $this->sessionSeconds(), $rememberedFor);
-        if ($cookie !== null) {
-            $this->request()->attributes->set(ResponseListener::COOKIE_ATTR_NAME, $cookie);
-        }
+        $this->record($this->guarded(fn () => $this->ids->ofToken($token)), $token, $isAuthenticated);
     }
 
     /** @internal */
     public function loggedOut(): void
     {
-        $this->logOut();
+        $this->followPassword();
+        $this->endLogin(Reason::LOGOUT);
         if ($this->request()->hasPreviousSession()) {
-            $this->request()->getSession()->remove($this->field);
+            $this->session->removeState();
         }
+    }
+
+    /** @internal The firewall has dropped its token, because the account has changed or is gone. */
+    public function deauthenticated(): void
+    {
+        $this->isDeauthenticated = true;
     }
 
     /** @internal */
     public function ignoreToken(): void
     {
         $this->isIgnored = true;
-        $this->request()->attributes->remove(self::FIREWALL_RUN);
+        $this->session->keepStoredToken();
     }
 
-    /** @internal Makes the records and the package's cookie match the token, at the end of the request. */
-    public function settle(Response $response): void
+    /** @internal Makes the records match the token, at the end of the request. */
+    public function settleRecords(Response $response): void
     {
         if (!$this->isOpen || $this->isIgnored) {
             return;
         }
         // If the firewall has failed to load the user, as in an outage of SQL, the missing token is no logout.
-        if ($response->isServerError() && $this->savesToken() && $this->chain !== [] && !$this->tokens->getToken()) {
-            $this->request()->attributes->remove(self::FIREWALL_RUN);
+        if ($response->isServerError() && $this->savesToken() && $this->chain && !$this->session->currentToken()) {
+            $this->session->keepStoredToken();
         }
-        if ($this->savesToken()) {
-            $this->start();
-            if ($this->hasChangedPassword()) {
-                $this->password = null;
-                $this->renewAndEndOthers();
-            }
+        if ($this->savesToken() || $this->session->isStarted()) {
+            $this->followToken();
+            $this->followPassword();
         }
-        $this->sendCookie($response);
+    }
+
+    /** @internal Makes the package's cookie and the session match the records. */
+    public function settleResponse(Response $response): void
+    {
+        if (!$this->isOpen || $this->isIgnored) {
+            return;
+        }
+        $this->cookie->send($this->request(), $response, $this->chain, $this->ownsRememberMe());
         // The application may have emptied the session, into which the firewall saves its token again.
-        if ($this->savesToken() && $this->chain !== [] && $this->chain[0]->secret !== null) {
-            $this->untracked(fn () => $this->store(false));
+        if (($this->savesToken() || $this->hasLoggedIn) && ($this->chain[0]->secret ?? null) !== null) {
+            $this->session->untracked(fn () => $this->save(false));
         }
     }
 
     protected function request(): Request
     {
-        return $this->requests->getMainRequest();
+        return $this->session->request();
+    }
+
+    protected function idOf(mixed $user): string
+    {
+        return $user instanceof UserInterface ? $this->ids->ofUser($user) : parent::idOf($user);
+    }
+
+    protected function current(): Login
+    {
+        $login = parent::current();
+
+        return $this->isInUse() ? $login : throw new HttpException(401, 'Log in first.');
     }
 
     protected function state(): array
     {
-        return [...parent::state(), 'remembered' => $this->remembered];
+        return [...parent::state(), 'remembered' => $this->cookie->attributes(), 'isIncomplete' => $this->isIncomplete];
     }
 
     protected function store(bool $hasNewSecret): void
     {
-        $session = $this->request()->getSession();
-        $session->start();
-        if ($hasNewSecret && $session->getId() === $this->request()->cookies->get($session->getName())) {
-            $session->migrate(true);
+        if ($hasNewSecret) {
+            $this->session->changeId();
+            $this->cookie->noteNewSecret();
         }
-        $this->hasNewSecret = $this->hasNewSecret || $hasNewSecret;
-        $session->set($this->field, $this->state());
+        $this->session->setState($this->state());
     }
 
     protected function clear(): void
     {
-        $session = $this->request()->getSession();
-        // Other firewalls keep their logins, and a login form that is being sent must still pass its CSRF check.
-        $pattern = $this->request()->isMethodSafe() ? '/^_(security|holdfast)_/' : '/^_(security_|holdfast_|csrf)/';
-        $kept = array_filter($session->all(), fn ($name) => preg_match($pattern, "$name"), ARRAY_FILTER_USE_KEY);
-        unset($kept[$this->tokenField], $kept[$this->field]);
-        $session->invalidate();
-        $session->replace($kept);
+        $this->isIncomplete = false;
+        $this->session->clear();
         if ($this->savesToken()) {
-            $this->tokens->setToken(null);
+            $this->session->dropCurrentToken();
         }
     }
 
     protected function detach(): void
     {
         $this->ignoreToken();
-        $this->tokens->setToken(null);
+        $this->session->dropCurrentToken();
+    }
+
+    protected function others(): array
+    {
+        return array_filter($this->logins->all(), fn (self $other) => $other !== $this && !$other->isIncomplete);
+    }
+
+    protected function kind(): string
+    {
+        return $this->ids->kind;
+    }
+
+    protected function requirements(): array
+    {
+        return $this->session->requirements();
+    }
+
+    protected function storeRequirements(array $requirements): void
+    {
+        $this->session->setRequirements($requirements);
     }
 
     private function savesToken(): bool
     {
-        return !$this->isIgnored && $this->request()->attributes->get(self::FIREWALL_RUN) === $this->tokenField;
+        return !$this->isIgnored && $this->session->savesToken();
     }
 
-    /** Sets or deletes the package's cookie together with the "remember me" cookie, and replaces its secret. */
-    private function sendCookie(Response $response): void
+    /** Only the request's own firewall has verified that the account is unchanged. */
+    private function isInUse(): bool
     {
-        $model = $this->request()->attributes->get(ResponseListener::COOKIE_ATTR_NAME);
-        $isPresent = $this->request()->cookies->has($this->cookie);
-        $secret = $this->chain[0]->secret ?? null;
-        if ($model !== null) {
-            $this->remembered = [
-                $model->getExpiresTime(),
-                $model->getPath(),
-                $model->getDomain(),
-                $model->isSecure(),
-                $model->getSameSite(),
-            ];
-        } elseif (!$this->hasNewSecret || !($isPresent || $this->isOldLogin)) {
+        return !$this->isIncomplete && ($this->hasLoggedIn || $this->logins->ifProtected() === $this);
+    }
+
+    /** All firewalls put their "remember me" cookie into one attribute of the request. */
+    private function ownsRememberMe(): bool
+    {
+        $loggedIn = array_filter($this->logins->all(), fn (self $one) => $one->hasLoggedIn);
+
+        return $loggedIn === [] ? $this->logins->ifProtected() === $this : $this->hasLoggedIn;
+    }
+
+    /**
+     * Admits a login that awaits its second factor. Its check has a TTL, and so does not make it a device.
+     *
+     * @param ?array<string, mixed> $state
+     */
+    private function admitIncomplete(TokenInterface $token, ?array $state, Login $found): bool
+    {
+        if (!($state['isIncomplete'] ?? false) || !AddOns::awaitsSecondFactor($token)) {
+            return false;
+        }
+        $login = new Login(...$state['chain'][0]);
+        $check = fn () => $this->records->check($login, $this->session->seconds(), $this->request()->getClientIp());
+        $this->isIncomplete = $login->user === $found->user && $this->guarded($check);
+        $this->chain = $this->isIncomplete ? [$login] : [];
+
+        return $this->isIncomplete;
+    }
+
+    /** Records a change of the token that fired no event. Other firewalls' tokens can only change in the session. */
+    private function followToken(): void
+    {
+        if ($this->isIgnored) {
             return;
         }
-        $default = [time() + self::REMEMBER_SECONDS, '/', null, $this->request()->isSecure(), Cookie::SAMESITE_LAX];
-        [$expires, $path, $domain, $isSecure, $sameSite] = $this->remembered ?? $default;
-        $value = $expires > time() ? $secret : null;
-        if ($value !== null || $isPresent) {
-            $cookie = new Cookie($this->cookie, $value, $expires, $path, $domain, $isSecure, true, false, $sameSite);
-            $response->headers->setCookie($cookie);
+        $isCurrent = $this->savesToken();
+        $token = $isCurrent ? $this->session->currentToken() : $this->session->storedToken();
+        if ($token?->getUser() === null) {
+            if ($isCurrent && $this->chain !== [] && ($this->isDeauthenticated || !$this->isImpersonator())) {
+                $this->endLogin(Reason::APPLICATION);
+            } else {
+                $this->abandon($this->cookie->isInBrowser($this->request()));
+            }
+
+            return;
+        }
+        $logins = $this->guarded(fn () => $this->ids->loginsOf($token, array_column($this->chain, 'user')));
+        $hasCompleted = $this->isIncomplete && !AddOns::awaitsSecondFactor($token);
+        if (end($logins)->user !== $this->user() || $hasCompleted) {
+            foreach ($logins as $login) {
+                $this->record($login->user, $token, false);
+            }
         }
     }
 
     /** The firewall has refused the session if the password changed earlier, so a difference is this request's work. */
-    private function hasChangedPassword(): bool
+    private function followPassword(): void
     {
-        $token = $this->tokens->getToken();
-        [$user, $hash] = ($token === null ? null : self::passwordOf($token)) ?? [null, ''];
-
-        return $this->password !== null && $user === $this->password[0] && $user === $this->user()
-            // A user class may serialize only a checksum of the hash.
-            && !in_array($this->password[1], [$hash, hash('crc32c', $hash)], true);
-    }
-
-    /** Reading the session would make the response private, even if a lazy firewall never needs the user. */
-    private function untracked(Closure $work): void
-    {
-        $session = $this->request()->getSession();
-        if (!$session instanceof Session) {
-            $work();
-
+        $token = $this->savesToken() ? $this->session->currentToken() : null;
+        [$before, $after] = [$this->sessionUser, $token?->getUser()];
+        if ($before === null || $after === null || !Passwords::differ($before, $after)) {
             return;
         }
-        $index = &$session->getUsageIndex();
-        [$before, $index] = [$index, PHP_INT_MIN];
-        try {
-            $work();
-        } finally {
-            $setsCookie = $session->getId() !== $this->request()->cookies->get($session->getName());
-            $index = $before + (int) ($setsCookie && !$this->request()->attributes->get('_stateless'));
+        $user = $this->ids->ofToken($token);
+        if ($user === $this->user() && $user === $this->ids->ofStored($before, [$user])) {
+            $this->sessionUser = null;
+            $this->renewAndEndOthers();
         }
     }
 
-    private function sessionSeconds(): int
+    private function record(string $user, TokenInterface $token, bool $isAuthenticated): void
     {
-        // The session's storage applies its settings when it is created.
-        $this->request()->getSession();
-
-        return $this->ttl ?? max((int) ini_get('session.gc_maxlifetime'), (int) ini_get('session.cookie_lifetime'));
-    }
-
-    /** @return list<Login> */
-    private static function loginsOf(TokenInterface $token): array
-    {
-        $original = $token instanceof SwitchUserToken ? self::loginsOf($token->getOriginalToken()) : [];
-
-        return [...$original, new Login($token->getUserIdentifier(), isImpersonation: $original !== [])];
-    }
-
-    /** @return ?array{string, string} */
-    private static function passwordOf(TokenInterface $token): ?array
-    {
-        $user = $token->getUser();
-        $isCompared = $user instanceof PasswordAuthenticatedUserInterface && !$user instanceof EquatableInterface;
-        // A user that was serialized without its password can have an uninitialized property.
-        try {
-            $hash = $isCompared ? $user->getPassword() : null;
-        } catch (Error) {
-            $hash = null;
+        if ($this->isIncomplete && $user !== $this->user()) {
+            $this->endLogin(Reason::REPLACED);
         }
+        // A device stays one while its user logs in again.
+        $isDevice = !$this->isIncomplete && ($this->chain[0]->user ?? null) === $user;
+        $awaits = AddOns::awaitsSecondFactor($token);
+        $enter = fn (?int $rememberedFor)
+            => $this->enter($user, $isAuthenticated, $this->session->seconds(), $rememberedFor, $token->getUser(...));
+        $this->ownsRememberMe() ? LoginCookie::withRememberMe($this->request(), $enter) : $enter(null);
+        $this->isIncomplete = $awaits && !$isDevice && !end($this->chain)->isImpersonation;
+        $this->authenticatedAt = $awaits ? 0 : $this->authenticatedAt;
+        $this->save(false);
+    }
 
-        return $hash === null ? null : [$token->getUserIdentifier(), $hash];
+    /** A logout also ends the user's logins from before the package, which a password alone must not. */
+    private function endLogin(string $reason): void
+    {
+        if ($this->isIncomplete) {
+            $this->guarded(fn () => $this->records->end($this->chain[0], $reason));
+            [$this->chain, $this->isIncomplete] = [[], false];
+        }
+        $this->logOut($reason);
+    }
+
+    /** Whether another firewall's impersonation requires this login. */
+    private function isImpersonator(): bool
+    {
+        $requires = fn (self $other) => $other->chain !== [] && isset($this->requirements()[$other->name][$this->name]);
+
+        return array_filter($this->others(), $requires) !== [];
     }
 }

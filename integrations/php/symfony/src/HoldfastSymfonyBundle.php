@@ -14,6 +14,7 @@ use Symfony\Component\DependencyInjection\Reference;
 use Symfony\Component\HttpKernel\Bundle\AbstractBundle;
 
 use function Symfony\Component\DependencyInjection\Loader\Configurator\service;
+use function Symfony\Component\DependencyInjection\Loader\Configurator\service_closure;
 
 final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPassInterface
 {
@@ -27,6 +28,9 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
         $options->scalarNode('prefix')->defaultNull()->info('Begins the keys of this application, and of no other.');
         $options->scalarNode('test_url')->defaultValue('memory://')->info('Replaces the URL while tests run.');
         $options->scalarNode('limit')->defaultNull()->info('How many devices a user may have.');
+        $options->scalarNode('user')->defaultNull()->info('An invokable service that gives a user a lasting ID.');
+        $options->scalarNode('user_limit')->defaultNull()->info('An invokable service that gives a user a limit.');
+        $options->booleanNode('addresses')->defaultTrue()->info('With false, no address of a device is stored.');
         $options->scalarNode('lifetime')->defaultNull()->info('The seconds after which even a login in use ends.');
         $options->integerNode('ttl')->min(1)->defaultNull()->info('The seconds for which an idle session lasts.');
         $options->booleanNode('logins')->defaultTrue()->info('With false, no login is recorded or checked.');
@@ -39,7 +43,9 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
     public function loadExtension(array $config, ContainerConfigurator $container, ContainerBuilder $builder): void
     {
         $services = $container->services();
-        $services->set(Connections::class)->args([$config, '%kernel.environment%', service('logger')]);
+        $function = fn (string $option) => $config[$option] === null ? null : service_closure($config[$option]);
+        $services->set(Connections::class)
+            ->args([$config, '%kernel.environment%', service('logger'), $function('user'), $function('user_limit')]);
         $services->set('holdfast.sessions', SessionHandler::class)->args([
             service(Connections::class),
             service('request_stack'),
@@ -54,12 +60,26 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
             service('request_stack'),
             service('logger'),
             $config['ttl'],
+            service_closure('security.user_providers')->nullOnInvalid(),
         ])->tag('kernel.reset', ['method' => 'reset']);
         $services->set(TransitionCommand::class)
             ->args([service(Connections::class), service(Logins::class)])
             ->tag('console.command');
-        if ($config['logins']) {
-            $services->set(LoginsSubscriber::class)->args([service(Logins::class)])->tag('kernel.event_subscriber');
+        if (!$config['logins']) {
+            return;
+        }
+        SymfonyInternals::check();
+        $services->set(LoginsSubscriber::class)
+            ->args([service(Logins::class), service(SessionLoads::class)->nullOnInvalid()])
+            ->tag('kernel.event_subscriber');
+        $services->set(AddOns::class)->args([service(Logins::class)])->tag('kernel.event_subscriber');
+        // Other decorators may expect Symfony's own storage, so this one is the outermost.
+        $services->set(SessionLoads::class)
+            ->decorate('session.storage.factory', null, -1024, ContainerBuilder::IGNORE_ON_INVALID_REFERENCE)
+            ->args([service('.inner'), service('request_stack')]);
+        $forTenants = current(preg_grep('/MultiTenan/i', array_keys($builder->getParameter('kernel.bundles'))));
+        if ($forTenants !== false && $config['user'] === null) {
+            $services->set(TenantWarning::class)->args([service('logger'), $forTenants])->tag('kernel.cache_warmer');
         }
     }
 
@@ -76,8 +96,8 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
         foreach ($names as $name) {
             $id = "security.firewall.map.config.$name";
             $arguments = $container->getDefinition($id)->getArguments();
-            // These arguments of FirewallConfig are `securityEnabled` and `stateless`.
-            if (($arguments['index_3'] ?? true) && !($arguments['index_4'] ?? false)) {
+            $isEnabled = $arguments['index_' . SymfonyInternals::SECURITY_ENABLED] ?? true;
+            if ($isEnabled && !($arguments['index_' . SymfonyInternals::STATELESS] ?? false)) {
                 $firewalls[$name] = new Reference($id);
             }
         }

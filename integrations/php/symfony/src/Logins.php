@@ -4,24 +4,27 @@ declare(strict_types=1);
 
 namespace Holdfast\Symfony;
 
+use Closure;
 use Holdfast\Logins\LoginsException;
-use Psr\Container\ContainerInterface;
 use Psr\Log\LoggerInterface;
 use Symfony\Bundle\SecurityBundle\Security;
 use Symfony\Component\HttpFoundation\RequestStack;
 use Symfony\Component\Security\Core\Authentication\Token\Storage\TokenStorageInterface;
+use Symfony\Component\Security\Core\User\UserInterface;
 use Symfony\Contracts\Service\ResetInterface;
+use Symfony\Contracts\Service\ServiceProviderInterface;
 
 /**
  * The devices of the current firewall's user. `firewall()` selects another firewall.
  *
  * @method list<\Holdfast\Logins\Device> devices()
- * @method list<\Holdfast\Logins\Device> devicesOf(string $user)
+ * @method list<\Holdfast\Logins\Device> devicesOf(UserInterface|string $user)
  * @method bool end(string|\Stringable $id)
  * @method int endOthers()
- * @method int endAll(string $user)
+ * @method int endAll(UserInterface|string $user, string $reason = 'application')
  * @method bool isConfirmed()
  * @method void confirm()
+ * @method void markAsAuthenticated(UserInterface|string $user)
  * @method void markAsMachine()
  * @method void start()
  */
@@ -30,15 +33,19 @@ final class Logins implements ResetInterface
     /** @var array<string, FirewallLogins> by the firewalls' contexts */
     private array $contexts = [];
 
-    /** @param ContainerInterface $firewalls has the FirewallConfig of each firewall that is not stateless */
+    /**
+     * @param ServiceProviderInterface $firewalls has the FirewallConfig of each firewall that is not stateless
+     * @param Closure $provider returns the chain of all user providers, if there is one
+     */
     public function __construct(
         private readonly Connections $connections,
-        private readonly ContainerInterface $firewalls,
+        private readonly ServiceProviderInterface $firewalls,
         private readonly ?Security $security,
         private readonly ?TokenStorageInterface $tokens,
         private readonly RequestStack $requests,
         private readonly LoggerInterface $logger,
         private readonly ?int $ttl,
+        private readonly Closure $provider,
     ) {
     }
 
@@ -51,15 +58,16 @@ final class Logins implements ResetInterface
     /** Without a name, it is the request's firewall, or else `main`. */
     public function firewall(?string $name = null): FirewallLogins
     {
-        $context = $this->contextOf($name ?? $this->protectedName() ?? 'main');
+        $name ??= $this->protectedName() ?? 'main';
+        $context = $this->contextOf($name);
 
         return $this->contexts[$context] ??= new FirewallLogins(
-            $this->connections->records($context),
+            $records = $this->connections->records($context),
             $this->logger,
             $context,
-            $this->tokens,
-            $this->requests,
-            $this->ttl,
+            $this,
+            new ContextSession($context, $this->tokens, $this->requests, $this->ttl),
+            new UserIds($records, $this->provider, $this->firewalls->get($name)->getProvider() ?? $context),
         );
     }
 
@@ -77,6 +85,25 @@ final class Logins implements ResetInterface
         $name ??= $this->protectedName();
 
         return $name !== null && $this->firewalls->has($name) ? $this->firewall($name) : null;
+    }
+
+    /** @internal Checks the session's logins in all firewalls, since any code can read them. */
+    public function open(): void
+    {
+        foreach ($this->all() as $logins) {
+            $logins->open();
+        }
+    }
+
+    /**
+     * @internal
+     * @return array<string, FirewallLogins> by context
+     */
+    public function all(): array
+    {
+        array_map($this->firewall(...), array_keys($this->firewalls->getProvidedServices()));
+
+        return $this->contexts;
     }
 
     /**

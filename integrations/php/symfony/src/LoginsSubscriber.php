@@ -19,6 +19,7 @@ use Symfony\Component\Security\Http\Event\AuthenticationTokenCreatedEvent;
 use Symfony\Component\Security\Http\Event\CheckPassportEvent;
 use Symfony\Component\Security\Http\Event\LoginSuccessEvent;
 use Symfony\Component\Security\Http\Event\LogoutEvent;
+use Symfony\Component\Security\Http\Event\TokenDeauthenticatedEvent;
 use Throwable;
 use WeakMap;
 
@@ -38,7 +39,7 @@ final class LoginsSubscriber implements EventSubscriberInterface
     /** @var WeakMap<object, 'credentials'|'cookie'> what each passport proves. Those of Security::login() are absent. */
     private WeakMap $passports;
 
-    public function __construct(private readonly Logins $logins)
+    public function __construct(private readonly Logins $logins, private readonly ?SessionLoads $loads)
     {
         $this->passports = new WeakMap();
     }
@@ -55,6 +56,7 @@ final class LoginsSubscriber implements EventSubscriberInterface
             LoginSuccessEvent::class => ['onLogin', -128],
             // Before the session is deleted, so that a failed logout can be repeated.
             LogoutEvent::class => ['onLogout', 512],
+            TokenDeauthenticatedEvent::class => 'onDeauthenticated',
             // Before the firewall saves its token.
             KernelEvents::RESPONSE => ['onResponse', 1],
         ];
@@ -62,9 +64,14 @@ final class LoginsSubscriber implements EventSubscriberInterface
 
     public function onRequest(RequestEvent $event): void
     {
-        if ($event->isMainRequest()) {
-            $this->logins->reset();
-            $this->logins->ifProtected()?->open();
+        if (!$event->isMainRequest()) {
+            return;
+        }
+        $this->logins->reset();
+        if ($this->logins->ifProtected() !== null) {
+            $this->logins->open();
+        } else {
+            $this->loads?->beforeUse($event->getRequest(), $this->logins->open(...));
         }
     }
 
@@ -78,7 +85,7 @@ final class LoginsSubscriber implements EventSubscriberInterface
         $token = $event->getAuthenticatedToken();
         if ($token instanceof RememberMeToken) {
             $this->passports[$event->getPassport()] = 'cookie';
-            $this->logins->ifProtected($token->getFirewallName())?->recall($token->getUserIdentifier());
+            $this->logins->ifProtected($token->getFirewallName())?->recall($token);
         }
     }
 
@@ -88,8 +95,10 @@ final class LoginsSubscriber implements EventSubscriberInterface
         $proof = $this->passports[$event->getPassport()] ?? null;
         if ($proof === 'credentials' && self::isStateless($event)) {
             $logins?->ignoreToken();
-        } elseif ($proof !== 'cookie') {
-            $logins?->loggedIn($event->getAuthenticatedToken(), $proof === 'credentials');
+        } elseif ($proof !== 'cookie' && $logins !== null) {
+            // Security::login() can name a firewall although the request has none.
+            $this->logins->open();
+            $logins->loggedIn($event->getAuthenticatedToken(), $proof === 'credentials');
         }
     }
 
@@ -98,10 +107,23 @@ final class LoginsSubscriber implements EventSubscriberInterface
         $this->logins->ifProtected()?->loggedOut();
     }
 
+    public function onDeauthenticated(): void
+    {
+        $this->logins->ifProtected()?->deauthenticated();
+    }
+
     public function onResponse(ResponseEvent $event): void
     {
-        foreach ($event->isMainRequest() ? $this->logins->inUse() : [] as $logins) {
-            $logins->settle($event->getResponse());
+        $contexts = $event->isMainRequest() ? $this->logins->inUse() : [];
+        $own = array_filter($contexts, fn (FirewallLogins $logins) => $logins === $this->logins->ifProtected());
+        // A login that the request's user has begun in another firewall must be recorded before that user leaves. An
+        // impersonation that ends here then releases the other firewalls' records, so those are settled once more.
+        $others = array_values(array_diff_key($contexts, $own));
+        foreach ([...$others, ...array_values($own), ...$others] as $logins) {
+            $logins->settleRecords($event->getResponse());
+        }
+        foreach ($contexts as $logins) {
+            $logins->settleResponse($event->getResponse());
         }
     }
 

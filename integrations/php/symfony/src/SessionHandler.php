@@ -65,7 +65,7 @@ final class SessionHandler extends AbstractSessionHandler
             // A login continues if only the lookup of its new ID fails, so its token must still be saved.
             $request = $this->requests->getMainRequest();
             if ($request?->cookies->get(session_name()) === $sessionId) {
-                $request->attributes->remove(FirewallLogins::FIREWALL_RUN);
+                $request->attributes->remove(ContextSession::FIREWALL_RUN);
             }
             // PHP sends a new session ID with the error page, which would log the user out.
             header_register_callback(static function (): void {

@@ -24,15 +24,17 @@ final class TransitionCommand extends Command
     protected function configure(): void
     {
         $this
-            ->addArgument('file', InputArgument::REQUIRED, 'A file with one user identifier on each line')
+            ->addArgument('file', InputArgument::REQUIRED, "A file with one user's identifier, or lasting ID, a line")
             ->addOption('days', null, InputOption::VALUE_REQUIRED, 'How long the earlier logins stay valid', '30')
-            ->addOption('firewall', null, InputOption::VALUE_REQUIRED, 'The firewall of these users', 'main');
+            ->addOption('firewall', null, InputOption::VALUE_REQUIRED, 'The firewall of these users', 'main')
+            ->addOption('tenant', null, InputOption::VALUE_REQUIRED, 'The tenant of these users');
     }
 
     protected function execute(InputInterface $input, OutputInterface $output): int
     {
         $records = $this->connections->records($this->logins->contextOf($input->getOption('firewall')));
-        $count = $records->beginTransition(self::lines($input->getArgument('file')), $input->getOption('days'))
+        $users = self::lines($input->getArgument('file'));
+        $count = $records->beginTransition($users, $input->getOption('days'), $input->getOption('tenant'))
             ?: throw new LoginsException('the file names no account, so the transition has not run.');
         $output->writeln("Accounts whose logins stay valid: $count");
 

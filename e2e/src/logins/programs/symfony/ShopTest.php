@@ -51,6 +51,14 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->assertTrue($browser->getResponse()->headers->hasCacheControlDirective('must-revalidate'));
     }
 
+    public function testSessionIsReadAfterARequestWithoutFirewall(): void
+    {
+        $browser = $this->browser();
+        $this->visit($browser, '/login/hal?_username=hal&_password=secret');
+        $this->visit($browser, '/outside/plain');
+        $this->assertTrue($browser->getRequest()->getSession()->has('_security_main'));
+    }
+
     public function testOutageOfAccountsEndsNoLogin(): void
     {
         $browser = $this->browser();

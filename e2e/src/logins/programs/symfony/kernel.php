@@ -5,14 +5,16 @@ foreach (['FrameworkBundle', 'SecurityBundle', 'TwigBundle'] as $bundle) require
 foreach (['Console', 'Security/Csrf', 'Yaml'] as $component) require_once "Symfony/Component/$component/autoload.php";
 if (getenv('REDIS_CLIENT') === 'predis') require_once 'Predis/autoload.php';
 // The last three are 0.9.0's recipe.
-foreach (['vendor/autoload', 'devices', 'handler', 'users', 'front'] as $name) if (file_exists("$name.php")) require_once getcwd() . "/$name.php";
+foreach (['vendor/autoload', 'devices', 'tenants', 'handler', 'users', 'front'] as $name) if (file_exists("$name.php")) require_once getcwd() . "/$name.php";
 if (!class_exists(Composer\InstalledVersions::class)) require 'Composer/InstalledVersions.php';
 require_once __DIR__ . '/security.php';
+require_once __DIR__ . '/add-ons.php';
 
 use Holdfast\Symfony\{HoldfastSymfonyBundle, Logins};
 use Symfony\Bundle\SecurityBundle\Security;
 use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigurator;
-use Symfony\Component\HttpFoundation\{JsonResponse, Request};
+use Symfony\Component\EventDispatcher\EventDispatcherInterface;
+use Symfony\Component\HttpFoundation\{JsonResponse, Request, Response, StreamedResponse};
 use Symfony\Component\HttpKernel\Exception\HttpException;
 use Symfony\Component\Routing\Loader\Configurator\RoutingConfigurator;
 use Symfony\Component\Security\Core\Authentication\Token\Storage\TokenStorageInterface;
@@ -34,6 +36,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         yield new Symfony\Bundle\SecurityBundle\SecurityBundle();
         yield new Symfony\Bundle\TwigBundle\TwigBundle();
         if (is_dir('vendor')) yield new HoldfastSymfonyBundle();
+        if (getenv('TENANT_BUNDLE')) yield new ShopMultiTenancyBundle();
     }
 
     protected function configureContainer(ContainerConfigurator $container): void
@@ -55,10 +58,20 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         $form = ['check_path' => 'login', 'post_only' => false, 'success_handler' => Responses::class, 'failure_handler' => Responses::class];
         $container->extension('security', [
             'password_hashers' => [User::class => 'plaintext'],
-            'providers' => ['accounts' => ['id' => Accounts::class]],
+            'providers' => ['accounts' => ['id' => Accounts::class], 'staff' => ['chain' => ['providers' => ['accounts']]]],
             'firewalls' => [
-                'admin' => ['pattern' => '^/admin/', 'form_login' => ['check_path' => '/admin/login'] + $form],
+                'outside' => ['pattern' => '^/outside', 'security' => false],
+                'admin' => [
+                    'pattern' => '^/admin/',
+                    'provider' => 'staff',
+                    'form_login' => ['check_path' => '/admin/login'] + $form,
+                    'logout' => ['path' => '/admin/logout', 'invalidate_session' => false],
+                ],
+                // It has the users of `main`, and the next one also its logins.
+                'forum' => ['pattern' => '^/forum/', 'provider' => 'accounts', 'form_login' => $form],
+                'shared' => ['pattern' => '^/shared/', 'provider' => 'accounts', 'context' => 'main', 'form_login' => $form],
                 'main' => [
+                    'provider' => 'accounts',
                     'lazy' => true,
                     'form_login' => $form,
                     'remember_me' => ['secret' => 'keyboard cat'],
@@ -72,8 +85,9 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         $services = $container->services()->defaults()->autowire()->autoconfigure();
         $services->set(Accounts::class, Accounts::class);
         $services->set(OwnAuthenticator::class, OwnAuthenticator::class);
-        $services->set(Responses::class, Responses::class);
+        foreach ([Responses::class, SecondFactor::class, UserLimit::class] as $class) $services->set($class, $class);
         $services->set('logger', Symfony\Component\HttpKernel\Log\Logger::class)->args(['warning', 'php://stderr'])->autowire(false);
+        if (file_exists('tenants.php')) $services->set(LastingId::class, LastingId::class);
         if (file_exists('devices.php')) $services->set(App\Controller\DevicesController::class)->public();
         if (file_exists('users.php')) $services->alias('sessions', 'holdfast.sessions')->public();
         if (is_dir('vendor')) $services->alias('logins', Logins::class)->public();
@@ -84,20 +98,35 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         if (file_exists('devices.php')) $routes->import(getcwd() . '/devices.php', 'attribute');
         $routes->add('login', '/login/{word}');
         $routes->add('logout', '/logout/{word}')->defaults(['word' => '']);
-        foreach (['admin' => '/admin', 'all' => ''] as $name => $prefix) {
+        foreach (['admin' => '/admin', 'forum' => '/forum', 'shared' => '/shared', 'all' => ''] as $name => $prefix) {
             $routes->add($name, "$prefix/{action}/{word}")->controller('kernel::serve')->defaults(['action' => '', 'word' => '']);
         }
     }
 
-    public function serve(Request $request, Security $security, TokenStorageInterface $tokens, Accounts $accounts, string $action, string $word): JsonResponse
-    {
-        if (in_array($action, ['register', 'plain'])) return new JsonResponse(['id' => $word]);
+    public function serve(
+        Request $request,
+        Security $security,
+        TokenStorageInterface $tokens,
+        EventDispatcherInterface $events,
+        Accounts $accounts,
+        string $action,
+        string $word,
+    ): Response {
+        if (in_array($action, ['register', 'plain']) || $word === 'plain') return new JsonResponse(['id' => $word]);
         $session = $request->getSession();
+        if ($action === 'outside') {
+            $token = unserialize($session->get('_security_main', 'N;'));
+            return new JsonResponse(['user' => $token?->getUserIdentifier()]);
+        }
         $user = $action === 'keep' ? null : $security->getUser();
         $page = ['user' => $user?->getUserIdentifier(), 'cart' => $session->get('cart'), 'values' => [$session->get('cart')]];
         if ($request->query->has('gate')) file_get_contents($request->query->get('gate'));
         if ($user === null && in_array($action, ['again', 'relogin', 'password', 'age'])) throw new HttpException(401);
         $logins = $this->container->has('logins') ? $this->container->get('logins') : null;
+        $named = $word === '' ? null : $accounts->loadUserByIdentifier($word);
+        $tokenOf = fn (User $user) => new UsernamePasswordToken($user, 'main', $user->getRoles());
+        // 0.10.0's package takes only identifiers.
+        $target = getenv('TENANT') ? $named : $word;
         switch ($action) {
             case '':
                 $page['message'] = implode($session->getFlashBag()->get('notice'));
@@ -116,9 +145,51 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $security->login($user, 'form_login');
                 break;
             case 'start':
-                $user = $accounts->loadUserByIdentifier($word);
-                $tokens->setToken(new UsernamePasswordToken($user, 'main', $user->getRoles()));
+                $tokens->setToken($tokenOf($named));
                 $logins->start();
+                break;
+            case 'streamed':
+                $tokens->setToken($tokenOf($named));
+                return new StreamedResponse(function () {
+                    echo 'The start';
+                    flush();
+                });
+            case 'sso':
+                $user = $named;
+                require getcwd() . '/authenticated.php';
+                break;
+            case 'late-sso':
+                $security->login($named, 'form_login');
+                $logins->markAsAuthenticated($named);
+                break;
+            case 'become':
+                $security->login($named, 'form_login', $request->query->get('firewall', 'main'), [(new RememberMeBadge())->enable()]);
+                break;
+            case 'write-token':
+                $session->set('_security_main', serialize($tokenOf($named)));
+                if ($request->query->has('quietly')) $tokens->setToken(null);
+                break;
+            case 'forget':
+                $tokens->setToken(null);
+                $session->invalidate();
+                break;
+            case 'rename':
+                $accounts->rename($user, $word);
+                break;
+            case 'reset':
+                $accounts->changePassword($user = $named, 'another-secret');
+                require getcwd() . '/reset.php';
+                break;
+            case 'remove':
+                $logins->endAll($named, 'account-deleted');
+                break;
+            case 'fos-reset':
+                $accounts->changePassword($named, 'another-secret');
+                $events->dispatch(new UserEvent($named), 'fos_user.resetting.reset.completed');
+                // The login is that of a registration.
+            case 'fos-register':
+                $tokens->setToken($tokenOf($named));
+                $events->dispatch(new UserEvent($named), 'fos_user.security.implicit_login');
                 break;
             case 'first-factor':
                 $session->set('awaited', $word);
@@ -128,19 +199,20 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 break;
             case 'password':
                 $accounts->changePassword($user, $word);
+                if ($request->query->has('logout')) return $security->logout(false);
                 // The password is part of the signature of the "remember me" cookie.
                 if ($request->cookies->has('REMEMBERME')) $security->login($user, 'form_login', badges: [(new RememberMeBadge())->enable()]);
                 break;
             case 'machine':
                 $logins->markAsMachine();
-                $security->login($accounts->loadUserByIdentifier($word), 'form_login');
+                $security->login($named, 'form_login');
                 break;
             case 'list':
             case 'list-of':
                 $page = array_map(fn ($device) => (array) $device + [
                     'createdMs' => $device->createdAt->getTimestamp() * 1000,
                     'lastUsedMs' => $device->lastUsedAt->getTimestamp() * 1000,
-                ], $action === 'list' ? $logins->devices() : $logins->devicesOf($word));
+                ], $action === 'list' ? $logins->devices() : $logins->devicesOf($target));
                 break;
             case 'end':
                 $logins->end($word);
@@ -149,7 +221,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $logins ? $logins->endOthers() : $this->container->get('sessions')->logOutOtherDevices($user);
                 break;
             case 'end-all':
-                $logins->endAll($word);
+                $logins->endAll($target);
                 break;
             case 'age':
                 (fn () => $this->authenticatedAt -= 660)->call($logins->firewall());

@@ -6,7 +6,7 @@ use Symfony\Component\HttpKernel\Event\ExceptionEvent;
 use Symfony\Component\HttpKernel\Exception\HttpExceptionInterface;
 use Symfony\Component\Security\Core\Authentication\Token\TokenInterface;
 use Symfony\Component\Security\Core\Exception\AuthenticationException;
-use Symfony\Component\Security\Core\User\{PasswordAuthenticatedUserInterface, UserInterface, UserProviderInterface};
+use Symfony\Component\Security\Core\User\{EquatableInterface, PasswordAuthenticatedUserInterface, UserInterface, UserProviderInterface};
 use Symfony\Component\Security\Http\AccessToken\AccessTokenHandlerInterface;
 use Symfony\Component\Security\Http\Authentication\{AuthenticationFailureHandlerInterface, AuthenticationSuccessHandlerInterface};
 use Symfony\Component\Security\Http\Authenticator\Passport\Badge\UserBadge;
@@ -22,6 +22,18 @@ class User implements UserInterface, PasswordAuthenticatedUserInterface
         return $this->name;
     }
 
+    public function getTenant(): string
+    {
+        return getenv('TENANT');
+    }
+
+    /** The name at the registration, in lower case, stands for an account's number. */
+    public function getId(): string
+    {
+        if (str_starts_with($this->name, 'broken')) throw new RuntimeException('This account has no ID.');
+        return strtolower((new Accounts())->firstNameOf($this));
+    }
+
     public function getPassword(): string
     {
         return $this->password;
@@ -35,6 +47,23 @@ class User implements UserInterface, PasswordAuthenticatedUserInterface
     public function eraseCredentials(): void {}
 }
 
+/** The class of the accounts whose names begin with `equatable`. */
+class EquatableUser extends User implements EquatableInterface
+{
+    public function isEqualTo(UserInterface $user): bool
+    {
+        return $user->getPassword() === $this->password;
+    }
+}
+
+class UserLimit
+{
+    public function __invoke(User $user): ?int
+    {
+        return (int) getenv('LIMIT') ?: null;
+    }
+}
+
 /** Every name has an account, whose password is `secret` until it is changed. */
 class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
 {
@@ -43,12 +72,24 @@ class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
     public function loadUserByIdentifier(string $identifier): UserInterface
     {
         $file = $this->fileOf($identifier);
-        return new User($identifier, is_file($file) ? file_get_contents($file) : 'secret');
+        $class = str_starts_with($identifier, 'equatable') ? EquatableUser::class : User::class;
+        return new $class($identifier, is_file($file) ? file_get_contents($file) : 'secret');
     }
 
     public function changePassword(User $user, string $password): void
     {
         file_put_contents($this->fileOf($user->name), $user->password = $password);
+    }
+
+    public function rename(User $user, string $name): void
+    {
+        file_put_contents($this->fileOf("first name of $name"), $this->firstNameOf($user));
+        $user->name = $name;
+    }
+
+    public function firstNameOf(User $user): string
+    {
+        return is_file($file = $this->fileOf("first name of $user->name")) ? file_get_contents($file) : $user->name;
     }
 
     public function refreshUser(UserInterface $user): UserInterface
@@ -59,7 +100,7 @@ class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
 
     public function supportsClass(string $class): bool
     {
-        return $class === User::class;
+        return is_a($class, User::class, true);
     }
 
     public function getUserBadgeFrom(string $accessToken): UserBadge

@@ -1,0 +1,135 @@
+/** The cases that concern Symfony alone, most of which real applications and add-ons have shown. */
+import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { PhpSuite } from '../../applications/php-suites.ts';
+import { PASSWORD } from '../app.ts';
+import { Browser } from '../browser.ts';
+import { assertError } from '../cases/rules.ts';
+import { DEVICES_MAX, type Site } from '../site.ts';
+import { phpProgram } from './php.ts';
+import { lettersOf } from './symfony-firewall-cases.ts';
+
+/** scheb/2fa keeps a token with the user in the session while it awaits the second factor. */
+export async function secondFactor(site: Site): Promise<void> {
+  const [[first], app] = await Promise.all([site.pair(), site.limited()]);
+  const passwordOnly = { 'first-factor': '1' };
+  const ann = await app.register();
+  const devices = [await app.addDevice(ann), await app.addDevice(ann)];
+  const usersOfDevices = () => Promise.all(devices.map((device) => app.user(device)));
+  const browser = new Browser();
+  for (let attempt = 0; attempt <= DEVICES_MAX; attempt += 1) {
+    await app.logIn(ann, passwordOnly, browser);
+    for (const route of ['', 'outside', 'admin/page', 'keep/book', '']) await app.call(browser, route);
+    for (const route of ['list', 'confirm', 'others']) assert.equal((await app.send(browser, route)).status, 401);
+  }
+  assert.deepEqual(await usersOfDevices(), [ann.name, ann.name], 'a password alone evicted a device');
+  assert.equal((await app.listOf(ann)).filter(({ isPending }) => isPending).length, 1, 'the password is not listed');
+  await app.addDevice(ann, {}, browser);
+  assert.equal((await usersOfDevices()).filter(Boolean).length, 1, 'the second factor escaped the limit');
+  await app.logIn(ann, passwordOnly, browser);
+  assert.equal((await app.send(browser, 'others')).status, 403, 'a password alone confirmed a login');
+
+  const cy = await first.register('cy');
+  const shared = await first.addDevice(await first.register());
+  await first.call(shared, `late-sso/${cy.name}`, passwordOnly);
+  await first.page(shared);
+  assert.ok((await first.listOf(cy))[0]?.isPending, "a first factor over another user's login became a device");
+
+  const bob = await first.register('bob');
+  const waiting = await first.logIn(bob, passwordOnly);
+  await site.deleteUser(bob);
+  await site.assertOut(waiting, 'a first factor outlived a deletion');
+
+  const hash = Buffer.from(await crypto.subtle.digest('SHA-256', Buffer.from(bob.id))).toString('hex');
+  const transition = `${site.prefix}login:t${hash.slice(0, 31)}`;
+  await site.redis.call('SESSION.CREATE', transition, bob.id, '{}', 'PX', 3_600_000);
+  await first.call(await first.logIn(bob, passwordOnly), 'logout');
+  await first.logIn(ann, {}, await first.logIn(bob, passwordOnly));
+  assert.deepEqual(await site.keys(bob), [transition], 'a password alone ended the logins from before the package');
+}
+
+/** A web server's own password protection makes a browser send `Authorization` with every request. */
+export async function ownAuthenticator(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const ann = await first.register();
+  const script = new Browser({ authorization: `Own ${ann.name}` });
+  assert.deepEqual([await first.user(script), await site.keys(ann)], [ann.name, []], 'a token created a record');
+  const browser = new Browser({ authorization: `Basic ${btoa('site:secret')}` });
+  await first.call(browser, '', { link: ann.name });
+  await site.assertIn(browser, ann, 'a login without a response was lost');
+  await site.deleteUser(ann);
+  await site.assertOut(browser, 'a login without a response outlived its deletion');
+}
+
+/** Symfony's demo logs out after a change, and FOSUserBundle's users implement `EquatableInterface`. */
+export async function changedPassword(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  for (const [name, query, left] of [
+    ['ann', { logout: '1' }, ''],
+    ['equatable', {}, 'd'],
+  ] as const) {
+    const account = await first.register(name);
+    await first.addDevice(account);
+    const laptop = await first.addDevice(account);
+    await first.call(laptop, 'password/another-secret', query);
+    assert.equal(await lettersOf(site, account), left, `the records of ${name} after a change of the password`);
+    assert.equal(await first.user(laptop), left ? account.name : null);
+  }
+}
+
+export async function fosUser(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const [ann, bob] = [await first.register(), await first.register('bob')];
+  const laptop = await first.addDevice(ann);
+  await first.call(laptop, `fos-register/${bob.name}`);
+  await site.assertIn(laptop, bob, 'a registration failed');
+  assert.deepEqual([await lettersOf(site, ann), await lettersOf(site, bob)], ['', 'd'], 'a registration over a login');
+  await first.addDevice(bob);
+  for (const browser of [laptop, new Browser()]) {
+    await first.call(browser, `fos-reset/${bob.name}`);
+    assert.equal(await lettersOf(site, bob), 'd', 'a reset must leave only its own login');
+    await site.assertIn(browser, bob, 'a reset did not log in');
+  }
+}
+
+/** The shared case calls `markAsAuthenticated` before the login. */
+export async function lateProof(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const [ann, bob] = [await first.register(), await first.register('bob')];
+  await first.call(await first.addDevice(ann), `late-sso/${bob.name}`);
+  assert.deepEqual([await lettersOf(site, ann), await lettersOf(site, bob)], ['', 'd']);
+}
+
+/** An account is renamed, and LDAP keeps the case in which a name was typed. */
+export async function lastingIds(site: Site): Promise<void> {
+  await using app = await (await site.spawn(() => ({ TENANT: 'north' }))).listening();
+  const ann = await app.register();
+  const lasting = { ...ann, id: `north:${ann.id}` };
+  const [laptop, phone] = [await app.addDevice(ann), await app.addDevice({ ...ann, name: ann.name.toUpperCase() })];
+  const renamed = await app.register('anna');
+  await app.call(laptop, `rename/${renamed.name}`);
+  assert.equal(await app.user(laptop), renamed.name, 'a new name logged the user out');
+  const tablet = await app.addDevice(renamed);
+  assert.equal(await lettersOf(site, lasting), 'ddd', 'each name must lead to the same ID');
+  await site.deleteUser(lasting);
+  for (const browser of [laptop, phone, tablet]) assert.equal(await app.user(browser), null, 'a name escaped');
+
+  const [broken, browser] = [await app.register('broken'), new Browser()];
+  assertError(await app.send(browser, `login/${broken.name}`, { password: PASSWORD }), "a function's error");
+  assert.equal(await app.user(browser), null, 'a user without an ID is logged in');
+}
+
+export async function startup(site: Site, suite: PhpSuite): Promise<void> {
+  await using app = await site.spawn(() => ({}));
+  const build = (variable: string, ...options: string[]) =>
+    app.run(['env', variable, ...suite.php(...options, phpProgram('symfony'), 'list')]);
+  const changed = join(app.instance.directory, 'changed.php');
+  const listener =
+    'namespace Symfony\\Component\\Security\\Http\\Firewall; class ContextListener { function __call($name, $_) {} }';
+  await writeFile(changed, `<?php ${listener}`);
+  const refused = await build('TENANT_BUNDLE=', '-d', `auto_prepend_file=${changed}`);
+  assert.notEqual(refused.code, 0, 'the bundle starts although firewalls work differently');
+  assert.match(refused.stdout + refused.stderr, /Holdfast: Symfony \S+ has changed how/);
+  assert.match((await build('TENANT_BUNDLE=1')).stderr, /ShopMultiTenancyBundle is installed, but holdfast\.user/);
+}

@@ -1,0 +1,136 @@
+/** The cases of several firewalls in one browser. `admin` has users of its own, and `forum` and `shared` have those of `main`. */
+import assert from 'node:assert/strict';
+import { builtRelease } from '../../built-release.ts';
+import { type Account, type App, PASSWORD } from '../app.ts';
+import { Browser } from '../browser.ts';
+import type { Site } from '../site.ts';
+
+async function logInAsAdmin(app: App, { name }: Account, browser = new Browser()): Promise<Browser> {
+  await app.call(browser, 'admin/login', { _username: name, _password: PASSWORD });
+  return browser;
+}
+
+async function userIn(app: App, firewall: string, browser: Browser): Promise<string | null> {
+  return JSON.parse((await app.call(browser, `${firewall}/page`)).body).user;
+}
+
+/** The first letters of the IDs of the account's records, which tell their kind. */
+export async function lettersOf(site: Site, account: Account, prefix = site.prefix): Promise<string> {
+  return (await site.keys(account, prefix)).map((key) => key.at(-32)).join('');
+}
+
+const adminKeys = (site: Site, admin: Account): Promise<string[]> => site.keys(admin, `${site.prefix}admin:`);
+
+export async function impersonation(site: Site): Promise<void> {
+  const [[first, second], limited] = await Promise.all([site.pair(), site.limited()]);
+  for (const [route, query] of [['become'], ['write-token'], ['write-token', { quietly: '1' }]] as const) {
+    for (const hasSameId of [false, true]) {
+      const admin = await first.register('admin');
+      const ann = hasSameId ? admin : await first.register();
+      const what = `an impersonation by /${route}${query ? ' with a quiet logout' : ''}`;
+      const desk = await logInAsAdmin(first, admin);
+      await second.call(desk, `admin/${route}/${ann.name}`, query);
+      assert.equal(await userIn(first, 'admin', desk), query ? null : admin.name, `the administrator after ${what}`);
+      await site.assertIn(desk, ann, `${what} failed`);
+      assert.equal(await lettersOf(site, ann), 'i', `${what} is a device`);
+      assert.ok(!desk.cookies.has('REMEMBERME'), `${what} is remembered`);
+      await site.redis.del(await adminKeys(site, admin));
+      await site.assertOut(desk, `${what} outlived its administrator`);
+      assert.equal(await userIn(first, 'admin', desk), null, `the administrator of ${what} is still logged in`);
+    }
+  }
+
+  const [admin, ann] = [await first.register('admin'), await first.register()];
+  const desk = await logInAsAdmin(first, admin);
+  const keys = await adminKeys(site, admin);
+  const leave = { firewall: 'admin' };
+  await first.call(desk, `admin/write-token/${ann.name}`, { quietly: '1' });
+  await second.call(desk, `become/${admin.name}`, leave);
+  assert.equal(await userIn(first, 'admin', desk), admin.name, 'the administrator could not return');
+  assert.deepEqual(await adminKeys(site, admin), keys, 'the return did not keep its record');
+  await site.servers.gates.hold(
+    (gate) => first.send(desk, `become/${admin.name}`, { ...leave, gate }),
+    () => site.deleteUser(admin),
+  );
+  assert.equal(await userIn(second, 'admin', desk), null, 'a running return outlived the deletion');
+  assert.deepEqual(await adminKeys(site, admin), [], 'a return created a record');
+
+  const devices = [await limited.addDevice(ann), await limited.addDevice(ann)];
+  const till = await logInAsAdmin(limited, admin);
+  await limited.call(till, `admin/become/${ann.name}`);
+  for (const browser of [till, ...devices])
+    assert.equal(await limited.user(browser), ann.name, 'an impersonation evicted a device');
+}
+
+export async function independentLogins(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [admin, ann] = [await first.register('admin'), await first.register()];
+  for (const deleted of [admin, ann]) {
+    const desk = await second.logIn(ann, {}, await logInAsAdmin(first, admin));
+    await site.deleteUser(deleted);
+    const users = [await userIn(first, 'admin', desk), await second.user(desk)];
+    assert.deepEqual(users, deleted === ann ? [admin.name, null] : [null, ann.name], 'two passwords in two firewalls');
+  }
+
+  const desk = await logInAsAdmin(first, admin);
+  await first.call(desk, `admin/become/${ann.name}`);
+  await second.logIn(ann, {}, desk);
+  await site.deleteUser(admin);
+  await site.assertIn(desk, ann, 'a password did not make an impersonation independent');
+  assert.equal(await lettersOf(site, ann), 'd');
+
+  await first.call(desk, `become/${ann.name}`, { firewall: 'forum' });
+  assert.equal(await userIn(second, 'forum', desk), ann.name);
+  assert.equal(await lettersOf(site, ann, `${site.prefix}forum:`), 'd', 'the same user impersonates herself');
+
+  await first.call(desk, `become/${ann.name}`, { firewall: 'shared' });
+  assert.equal(await userIn(second, 'shared', desk), ann.name);
+  assert.equal(await lettersOf(site, ann), 'd', 'firewalls with one context must share their record');
+  await site.deleteUser(ann);
+  assert.equal(await userIn(second, 'shared', desk), null, 'a deletion missed a shared context');
+}
+
+export async function endings(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  for (const route of ['logout', 'forget', 'admin/forget']) {
+    const [admin, ann] = [await first.register('admin'), await first.register()];
+    const desk = await first.logIn(ann, {}, await logInAsAdmin(first, admin));
+    await second.call(desk, route);
+    const left = [await adminKeys(site, admin), await site.keys(ann)];
+    assert.deepEqual(left, [[], []], `/${route} destroyed the session, but left a record`);
+  }
+  for (const route of ['admin/logout', 'logout']) {
+    const [admin, ann] = [await first.register('admin'), await first.register()];
+    const desk = await logInAsAdmin(first, admin);
+    await first.call(desk, `admin/become/${ann.name}`);
+    const copy = desk.copy();
+    await second.call(desk, route);
+    await site.assertOut([copy, desk], `an impersonation outlived /${route}`);
+    assert.deepEqual(await adminKeys(site, admin), [], `/${route} left the administrator's record`);
+  }
+}
+
+/** 0.10.0 checks only the impersonation's own record, and must keep the session's field for the other one. */
+export async function besidePreviousRelease(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  await using old = await (await site.withPackageOf(await builtRelease()))(() => ({}));
+  await old.listening();
+  for (const app of [old, first]) {
+    const [admin, ann] = [await first.register('admin'), await first.register()];
+    const desk = await logInAsAdmin(app, admin);
+    await app.call(desk, `admin/become/${ann.name}`);
+    for (const other of [old, first, old, first]) {
+      await other.call(desk, 'keep/book');
+      const users = [await userIn(other, 'admin', desk), await other.user(desk)];
+      assert.deepEqual(users, [admin.name, ann.name], 'an instance logged a firewall out');
+    }
+    if (app === old) continue;
+    await site.deleteUser(admin);
+    assert.equal(await userIn(old, 'admin', desk), null);
+    await site.assertOut(desk, 'an impersonation outlived its administrator, whom 0.10.0 had refused');
+  }
+
+  const bob = await first.register('bob');
+  const phone = await first.logIn(bob, { 'first-factor': '1' });
+  assert.equal(await old.user(phone), bob.name, '0.10.0 refused a login that awaits its second factor');
+}
