@@ -372,7 +372,7 @@ class AccountTest(Case):
         del session["_holdfast_login"]
         session.save()
         client.get("/steps:delete")
-        self.assertEqual(get_logins().end_all(self.ann.pk), 0)
+        self.assertEqual(get_logins().end_all(self.ann.pk, "application"), 0)
 
     def test_an_earlier_impersonation_ends_although_its_own_request_deletes_the_administrator(self):
         client = logged_in(self.ann)
@@ -399,7 +399,7 @@ class AccountTest(Case):
             client = logged_in(self.ann)
             with self.assertNumQueries(2):
                 self.assertEqual(name_of(client), "ann")
-            self.assertEqual(get_logins().end_all(f"acme:{self.ann.pk}"), 1)
+            self.assertEqual(get_logins().end_all(f"acme:{self.ann.pk}", "application"), 1)
 
     def test_the_functions_can_read_any_field(self):
         functions = {"USER": lambda user: user.username, "LIMIT": lambda user: 2 if user.is_staff else 1}

@@ -26,8 +26,8 @@ export const removals: readonly Removal[] = [
   ]),
   removal('rule-3', 'failing on an error', [
     records,
-    'this.#check(login, kind))',
-    'this.#check(login, kind).catch(() => 0))',
+    'this.#check(login, kind, address))',
+    'this.#check(login, kind, address).catch(() => 0))',
   ]),
   removal('rule-4', 'continuing a refused request', [store, 'return null;', "throw new Error('ended');"]),
   removal('rule-5', 'the log of refusals', [state, 'log(`Holdfast', 'String(`Holdfast']),
@@ -59,8 +59,8 @@ export const removals: readonly Removal[] = [
   removal('two-applications', 'the prefix', [records, "'PREFIX', this.#prefix, ...kept", '...kept']),
   removal('rule-11', 'refusing old logins', [
     records,
-    'this.#check(login, kind))',
-    '!login.secret || this.#check(login, kind))',
+    'this.#check(login, kind, address))',
+    '!login.secret || this.#check(login, kind, address))',
   ]),
   removal('transition', 'ending the transition at a logout', [
     records,
@@ -72,7 +72,7 @@ export const removals: readonly Removal[] = [
   removal('sockets', 'the option store', ['src/middleware.ts', 'guardStore(store, guard);', ';']),
   removal('round-trips', "reusing the store's check", [store, 'checked.set(session, state);', ';']),
   removal('store-readers', 'telling a reader from a request', [store, 'load(id, isForCookie(done))', 'load(id, true)']),
-  removal('rule-13', 'pending logins', [records, "if (kind === 'impersonation') await", 'if (true) await']),
+  removal('rule-13', 'pending logins', [records, "kind === 'impersonation' ? [] :", 'true ? [] :']),
   removal('rule-13', 'ending a whole row', [records, 'groupOf(record) === groupOf(named)', 'record === named']),
   removal('machine', 'the mark', [session, 'this.#isMachine = true;', '']),
   removal('rule-14', "ending another user's login", [
@@ -83,9 +83,9 @@ export const removals: readonly Removal[] = [
   removal('rule-14', 'confirming a repeated login', [session, 'isAuthenticated ? { ...state', 'false ? { ...state']),
   removal('rule-15', 'a marker for each tenant', [records, 'tenant === undefined ? plainMarker', 'true ? plainMarker']),
   removal('rule-15', 'the function for the limit', ['src/options.ts', 'await limit(session)', 'undefined']),
-  removal('rule-16', "the manual's call", ['src/middleware.ts', 'records.endAll(userIdOf(user))', '0']),
+  removal('rule-16', "the manual's call", ['src/middleware.ts', 'records.endAll(userIdOf(user), reason)', '0']),
   removal('store-readers', 'ending the record of a destroyed session', [store, 'if (data) await', 'if (false) await']),
-  removal('fixed-expiry', 'keeping the expiry', [records, "if (kind === 'use' ||", 'if (true ||']),
+  removal('fixed-expiry', 'keeping the expiry', [records, "kind === 'use' ? [] :", 'true ? [] :']),
   removal('fixed-expiry', 'moving the expiry at a save', [store, "if (kind === 'use') return;", 'return;']),
   removal('rule-17', 'holding the start of a response', [response, "name !== 'flush' &&", 'false &&']),
   removal('responses', "an error page that bypasses the response's middleware", [

@@ -1,7 +1,7 @@
 import { mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Variant } from '../cases/index.ts';
-import { casesOfSupport, type Framework, type Settings, type Workspace } from '../framework.ts';
+import type { Framework, Settings, Workspace } from '../framework.ts';
 import { inClone } from '../workspace.ts';
 import { expressCases, openWebSocket } from './express-cases.ts';
 import { removals } from './express-removals.ts';
@@ -35,10 +35,10 @@ async function installPackage({ shared, origin, gitUrl, run }: Workspace): Promi
 }
 
 /** The options that the manual's sample leaves out. */
-function optionsOf({ LIMIT, MAX_AGE_S, TENANT }: Settings): string {
+function optionsOf({ ADDRESSES, LIMIT, MAX_AGE_S, TENANT }: Settings): string {
   const limit = `${TENANT ? 'async () => ' : ''}${LIMIT || undefined}`;
   const user = `({ passport, userId }) => (passport?.user ?? userId) && '${TENANT}:' + (passport?.user ?? userId)`;
-  return `limit: ${limit}, lifetime: ${MAX_AGE_S || undefined}, user: ${TENANT ? user : undefined}`;
+  return `limit: ${limit}, lifetime: ${MAX_AGE_S || undefined}, user: ${TENANT ? user : undefined}${ADDRESSES === '0' ? ', addresses: false' : ''}`;
 }
 
 /** @param client the code that makes a client for the package, in place of the option `url` */
@@ -58,7 +58,6 @@ function variant(express: string, format: 'esm' | 'cjs', client?: (url: URL) => 
   };
   return {
     source: 'packages/adapters/express-logins',
-    notYet: casesOfSupport,
     prepare: (workspace) =>
       workspace.origin === 'path' ? linkPackage(workspace, express, format) : installPackage(workspace),
     files: {

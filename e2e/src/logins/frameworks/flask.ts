@@ -86,7 +86,7 @@ export const flaskVariants: Readonly<Record<string, Variant>> = {
       inRequests('rule-12', 'a check when the user is loaded', 'flask_login.user_accessed.connect(_admit, app)', ''),
       inRequests('rule-14', "the application's word", 'is_authenticated=is_authenticated,', ''),
       inExtension('rule-15', 'the function for IDs', ', "USER")', ')'),
-      inExtension('rule-16', 'the end of all records', 'get_logins().end_all(require_user(user))', '0'),
+      inExtension('rule-16', 'the end of all records', 'get_logins().end_all(require_user(user), reason)', '0'),
       inRequests('machine', 'the mark', 'is_machine=state.is_machine,', ''),
       inRequests(
         'anonymous-login',

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cache, install, PATH } from '../../applications/install.ts';
 import { Program } from '../../program.ts';
-import { casesOfSupport, type Framework, type Removal, type Workspace } from '../framework.ts';
+import type { Framework, Removal, Workspace } from '../framework.ts';
 
 const SOURCE = 'integrations/python';
 const folder = fileURLToPath(new URL(`../../../../${SOURCE}`, import.meta.url));
@@ -34,7 +34,6 @@ export async function installPackage(workspace: Workspace): Promise<void> {
 
 export const python = {
   source: SOURCE,
-  notYet: casesOfSupport,
   async install() {
     if (spawnSync('micromamba', ['--version']).status !== 0) return 'there is no micromamba on this machine';
     await install(['python', 'python-logins']);
@@ -79,8 +78,8 @@ export const coreRemovals: readonly Removal[] = [
   inCore(
     'rule-11',
     'the transition record',
-    'if self.check(login, keeps_expiry=keeps_expiry):',
-    'if not login.secrets or self.check(login, keeps_expiry=keeps_expiry):',
+    'if self.check(login, keeps_expiry=keeps_expiry, address=address):',
+    'if not login.secrets or self.check(login, keeps_expiry=keeps_expiry, address=address):',
   ),
   inCore(
     'transition',
@@ -93,9 +92,9 @@ export const coreRemovals: readonly Removal[] = [
   inCore(
     'rule-13',
     'the end of a whole row',
-    'delete_all(keys)\n                return',
-    'delete(key)\n                return',
+    'delete_all(keys, "other-device")\n                return',
+    'delete(key, "other-device")\n                return',
   ),
-  inCore('rule-14', "the end of the other user's login", '            self.end(admitted)\n', ''),
+  inCore('rule-14', "the end of the other user's login", '            self.end(admitted, "replaced")\n', ''),
   removal('odd-user', 'the type of an ID', '_login.py', 'not isinstance(value, str | int)', 'False'),
 ];

@@ -70,6 +70,8 @@ if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
     options.update(SESSION_CACHE_ALIAS=alias, CACHES={"default": unused, alias: options["CACHES"]["default"]})
 if package := options.get("HOLDFAST_LOGINS"):
     package.update(LIMIT=int(env("LIMIT") or 0) or None, LIFETIME=int(env("MAX_AGE_S") or 0) or None)
+    if env("ADDRESSES") == "0":
+        package.update(ADDRESSES=False)
     if tenant := env("TENANT"):
         package.update(USER=lambda user: f"{tenant}:{user.pk}", LIMIT=lambda user: int(env("LIMIT") or 0) or None)
     options["DEBUG"] = package["URL"] == "memory://" and not env("PRODUCTION")
@@ -149,6 +151,7 @@ def listed(devices):
             "label": one.name,
             "agent": one.agent,
             "address": one.address,
+            "addresses": getattr(one, "addresses", ()),
             "createdMs": round(one.created_at.timestamp() * 1000),
             "lastUsedMs": round(one.last_used_at.timestamp() * 1000),
             "isCurrent": one.is_current,

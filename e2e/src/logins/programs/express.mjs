@@ -81,7 +81,7 @@ function userOf(req) {
 /** The manual's line for a login that has checked its user's credentials. */
 const startAuthenticated = (req) => logins && promisify(authenticated)(req, req.res);
 const listed = (devices) => devices.map((one) => ({ ...one, createdMs: +one.createdAt, lastUsedMs: +one.lastUsedAt }));
-const endAll = (_req, id) => logins.endAll(lastingId(id));
+const endAll = (reason) => (_req, id) => logins.endAll(lastingId(id), { reason });
 
 const routes = {
   ''(req) {
@@ -139,7 +139,7 @@ const routes = {
   'second-factor': (req) => auth.logIn(req, req.session.pending),
   async password(req) {
     req.logins.confirm();
-    await req.logins.endOthers();
+    await req.logins.endOthers({ reason: 'password-change' });
   },
   async impersonate(req, id) {
     const administrator = userOf(req);
@@ -156,9 +156,9 @@ const routes = {
   'list-of': async (_req, id) => listed(await logins.devicesOf(lastingId(id))),
   end: (req, id) => req.logins.end(id),
   others: (req) => (logins ? req.logins.endOthers() : recipe.logOutOtherDevices(req)),
-  'end-all': endAll,
-  reset: endAll,
-  remove: endAll,
+  'end-all': endAll(),
+  reset: endAll('password-change'),
+  remove: endAll('account-deleted'),
   inspect: async (_req, id) => ({ isFound: Boolean(await recipe.store.get(id)) }),
   destroy: (_req, id) => recipe.store.destroy(id),
   age(req) {

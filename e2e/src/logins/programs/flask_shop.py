@@ -33,6 +33,7 @@ if env("LOGINS_URL"):
     from holdfast_logins import NotLoggedInError, ReauthenticationRequiredError
 
     app.config.update(HOLDFAST_LIMIT=int(env("LIMIT") or 0) or None, HOLDFAST_LIFETIME=int(env("MAX_AGE_S") or 0) or None)
+    app.config["HOLDFAST_ADDRESSES"] = env("ADDRESSES") != "0"
     if env("TENANT"):
         exec(Path("tenants.py").read_text(), manual)
     app.debug = env("LOGINS_URL") == "memory://" and not env("PRODUCTION")
@@ -103,6 +104,7 @@ def describe(device):
         "label": device.name,
         "agent": device.agent,
         "address": device.address,
+        "addresses": getattr(device, "addresses", ()),
         "createdMs": round(device.created_at.timestamp() * 1000),
         "lastUsedMs": round(device.last_used_at.timestamp() * 1000),
         "isCurrent": device.is_current,
@@ -187,9 +189,9 @@ def serve(action="", word=""):
             login_user(Account(name))
         case "reset":
             Account(word).password_file.write_text("a new secret")
-            logins.end_all_devices(Account(word))
+            logins.end_all_devices(Account(word), reason="password-change")
         case "remove":
-            logins.end_all_devices(Account(word))
+            logins.end_all_devices(Account(word), reason="account-deleted")
             Path(env("SHARED"), f"removed-{word}").touch()
         case "clear-and-logout":
             session.clear()
@@ -221,7 +223,7 @@ def serve(action="", word=""):
         case "password":
             current_user.password_file.write_text(word)
             confirm_login()
-            logins.end_other_devices()
+            logins.end_other_devices(reason="password-change")
         case "impersonate":
             if "password" in request.args and not current_user.check_password(request.args["password"]):
                 return {}, 401

@@ -19,6 +19,7 @@ class Device:
     """Such as "Firefox on Windows". It can be empty."""
     agent: str
     address: str
+    """The address of the login."""
     created_at: datetime
     last_used_at: datetime
     is_current: bool
@@ -28,6 +29,8 @@ class Device:
     """The application has marked this login as a machine's, so the limit does not count it."""
     count: int = 1
     """The number of pending logins, or of machines, with this agent and address. The times are the newest one's."""
+    addresses: tuple[str, ...] = ()
+    """The last three addresses from which it was used, the newest first."""
 
     @property
     def is_impersonation(self) -> bool:
@@ -80,6 +83,7 @@ def list_devices(rows: list[Row], prefix: str, current_key: str | None) -> list[
             is_pending=row.state == "pending",
             is_machine=row.state == "machine",
             count=len(older) + 1,
+            addresses=row.addresses or tuple(filter(None, [_field(row, "address")])),
         )
         for *older, row in fold(rows, current_key)
         if not is_unused_transition(row)

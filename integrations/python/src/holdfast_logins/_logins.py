@@ -67,7 +67,7 @@ class Logins:
     """One application's login records. The parameters are its settings, so they are checked whatever their types."""
 
     def __init__(
-        self, url: object, client: object, prefix: object, limit: object, lifetime: object, user: object = None
+        self, url: object, client: object, prefix: object, limit: object, lifetime: object, user: object = None, addresses: object = None
     ) -> None:
         if not isinstance(prefix, str) or not prefix:
             raise ConfigurationError('Holdfast needs a PREFIX that no other application uses, such as "shop:".')
@@ -75,6 +75,9 @@ class Logins:
             raise ConfigurationError("Holdfast's USER must be a function that returns a user's lasting ID, or None.")
         if lifetime is not None and not (isinstance(lifetime, int | float | timedelta) and seconds(lifetime) >= 1):
             raise ConfigurationError("Holdfast's LIFETIME must be a timedelta or a number of seconds from 1, or None.")
+        if not isinstance(addresses, bool | None):
+            raise ConfigurationError("Holdfast's ADDRESSES must be True or False.")
+        self._has_addresses = addresses is not False
         self._marker = f"{prefix}transition"
         self._prefix = f"{prefix}login:"
         self._limit = limit if callable(limit) else _checked_limit(limit)
@@ -123,21 +126,25 @@ class Logins:
             for index, claim in enumerate(login.claims)
         ]
 
-    def check(self, login: Login, *, keeps_expiry: bool = True) -> bool:
+    def _address(self, reported: str | None) -> str:
+        return _clean(reported) if self._has_addresses else ""
+
+    def check(self, login: Login, *, keeps_expiry: bool = True, address: str | None = None) -> bool:
         """Whether all records of the login exist."""
+        address = self._address(address)
         checks = [
             # With a TTL, the check of a new record does not count as the browser's return.
-            Check(key, claim.user, claim.ttl_ms if claim.is_new else None, keeps_expiry)
+            Check(key, claim.user, claim.ttl_ms if claim.is_new else None, keeps_expiry, address if claim.secret else "")
             for key, claim in zip(self._keys(login), login.claims, strict=True)
         ]
         return self._records.check(checks)
 
-    def admit(self, login: Login, *, keeps_expiry: bool = False, forget: Callable[[], None] | None = None) -> bool:
+    def admit(self, login: Login, *, keeps_expiry: bool = False, address: str | None = None, forget: Callable[[], None] | None = None) -> bool:
         """
         `keeps_expiry` is for a request that does not renew its session. `forget` runs before a refusal is logged,
         because an application's log filter may ask for the user.
         """
-        if self.check(login, keeps_expiry=keeps_expiry):
+        if self.check(login, keeps_expiry=keeps_expiry, address=address):
             return True
         if forget:
             forget()
@@ -188,11 +195,11 @@ class Logins:
         limit gets `account`. `is_authenticated` says that the request has presented this user's credentials.
         """
         if admitted and is_authenticated and (admitted.claims[0].user != user or admitted.claims[0].is_ended):
-            self.end(admitted)
+            self.end(admitted, "replaced")
             admitted = None
         if admitted and (repeated := admitted.up_to(user)):
             for key in self._keys(admitted)[len(repeated.claims) :]:
-                self._records.delete(key)
+                self._records.delete(key, "impersonation-end")
             if is_authenticated:
                 repeated = repeated.confirmed()
             elif repeated != admitted:
@@ -203,8 +210,9 @@ class Logins:
         claim = Claim(user, secrets.token_urlsafe(24), _ttl_ms(idle_s), 0 if earlier else time.time(), is_new=True)
         login = Login((*earlier, claim))
         agent = _clean(agent)
-        value = record_value(agent, _clean(address))
-        record = NewRecord(self._keys(login)[-1], user, value, claim.ttl_ms, self._lifetime_ms, agent=agent)
+        address = self._address(address)
+        value = record_value(agent, address)
+        record = NewRecord(self._keys(login)[-1], user, value, claim.ttl_ms, self._lifetime_ms, agent=agent, address=address)
         if not earlier and is_machine:
             record = record._replace(state="machine")
         elif not earlier:
@@ -212,7 +220,7 @@ class Logins:
         self._records.create([record])
         return login
 
-    def end(self, login: Login) -> Login | None:
+    def end(self, login: Login, reason: str = "logout") -> Login | None:
         """
         Logs out, and returns what the request still counts as admitted with. That is the dead login if somebody else
         had already ended it, so that logging out and in again does not carry a running request past a deletion.
@@ -220,15 +228,15 @@ class Logins:
         keys = self._keys(login)
         # The target of an impersonation keeps her transition record, because none of her devices ends.
         transition = self._key("t", login.claims[0].user)
-        existed = {key: self._records.delete(key) for key in dict.fromkeys([transition, *keys])}
+        existed = {key: self._records.delete(key, reason) for key in dict.fromkeys([transition, *keys])}
         if all(existed[key] for key in keys):
             return None
         return Login(tuple(replace(claim, is_ended=True) for claim in login.claims))
 
-    def drop(self, login: Login) -> None:
+    def drop(self, login: Login, reason: str) -> None:
         """Deletes the records of a session that the framework has ended, except for a shared transition record."""
         if keys := [key for key, claim in zip(self._keys(login), login.claims, strict=True) if claim.secret]:
-            self._records.delete_all(keys)
+            self._records.delete_all(keys, reason)
 
     def devices(self, user: str, current: Login | None) -> list[Device]:
         current_key = self._keys(current)[-1] if current else None
@@ -248,12 +256,12 @@ class Logins:
         if not self.check(login):
             raise NotLoggedInError("This login has ended.")
         key, transition = self._prefix + device_id, self._key("t", login.user)
-        had_transition = self._records.delete(transition)
+        had_transition = self._records.delete(transition, "other-device")
         if key == transition:
             return had_transition
         for group in fold(self._records.rows(login.user, self._prefix), self._keys(login)[-1]):
             if key in (keys := [row.key for row in group]):
-                self._records.delete_all(keys)
+                self._records.delete_all(keys, "other-device")
                 return True
         return False
 
@@ -265,12 +273,12 @@ class Logins:
             raise NotLoggedInError("This login has ended.")
         return renewed
 
-    def end_others(self, renewed: Login) -> int:
-        return self._records.delete_user(renewed.user, self._prefix, self._keys(renewed)[-1])
+    def end_others(self, renewed: Login, reason: str) -> int:
+        return self._records.delete_user(renewed.user, self._prefix, reason, self._keys(renewed)[-1])
 
-    def end_all(self, user: object, sparing: Login | None = None) -> int:
+    def end_all(self, user: object, reason: str, sparing: Login | None = None) -> int:
         spared = sparing and sparing.up_to(user_id(user))
-        return self._records.delete_user(user_id(user), self._prefix, self._keys(spared)[-1] if spared else None)
+        return self._records.delete_user(user_id(user), self._prefix, reason, self._keys(spared)[-1] if spared else None)
 
     def create_transition(self, users: Iterable[str], lifetime_s: float, tenant: str | None = None) -> int:
         """Creates each user's transition record, and returns their number."""

@@ -6,16 +6,28 @@ import math
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from ipaddress import ip_address
 from threading import RLock
 
 from ._records import Check, Limit, NewRecord, Row, State
 
 # A user's pending logins and machines together.
 UNCOUNTED_MAX = 100
+ADDRESSES_MAX = 3
+ADDRESS_INTERVAL_MS = 60_000
 
 
 def _now_ms() -> float:
     return time.time() * 1000
+
+
+def _addresses(text: str) -> tuple[str, ...]:
+    """Empty unless this is an IP address, which gets the server's spelling."""
+    try:
+        address = ip_address(text.partition("%")[0])
+    except ValueError:
+        return ()
+    return (str(getattr(address, "ipv4_mapped", None) or address),)
 
 
 @dataclass
@@ -28,6 +40,13 @@ class _Record:
     state: State = ""
     limit: Limit | None = None
     agent: str = ""
+    addresses: tuple[str, ...] = ()
+    address_added_ms: float = 0
+
+    def add_address(self, text: str) -> None:
+        added = [one for one in _addresses(text) if one not in self.addresses]
+        if added and _now_ms() - self.address_added_ms >= ADDRESS_INTERVAL_MS:
+            self.addresses, self.address_added_ms = (*added, *self.addresses)[:ADDRESSES_MAX], _now_ms()
 
 
 class MemoryRecords:
@@ -92,7 +111,7 @@ class MemoryRecords:
                 now = _now_ms()
                 ends_ms = now + (new.lifetime_ms or math.inf)
                 self._records[new.key] = _Record(
-                    new.user, new.value, now, now, ends_ms, new.state, new.limit, new.agent
+                    new.user, new.value, now, now, ends_ms, new.state, new.limit, new.agent, _addresses(new.address)
                 )
 
     def check(self, checks: Sequence[Check]) -> bool:
@@ -102,6 +121,8 @@ class MemoryRecords:
                     return False
                 if check.ttl_ms is None:
                     self._promote(check.key)
+                if record := self._records.get(check.key):
+                    record.add_address(check.address)
             return True
 
     def rename(self, key: str, new_key: str, user: str) -> bool:
@@ -112,18 +133,18 @@ class MemoryRecords:
             self.delete(key)
             return True
 
-    def delete(self, key: str) -> bool:
+    def delete(self, key: str, reason: str = "") -> bool:
         with self._lock:
             self._records.pop(key, None)
             existed = key not in self._ended or key.startswith(self._transition_prefix)
             self._ended.add(key)
             return existed
 
-    def delete_all(self, keys: Sequence[str]) -> None:
+    def delete_all(self, keys: Sequence[str], reason: str = "") -> None:
         for key in keys:
             self.delete(key)
 
-    def delete_user(self, user: str, prefix: str, except_key: str | None = None) -> int:
+    def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int:
         with self._lock:
             return sum(self.delete(key) for key in self._keys(user, prefix) if key != except_key)
 
@@ -131,7 +152,7 @@ class MemoryRecords:
         with self._lock:
             records = {key: self._records[key] for key in self._keys(user, prefix)}
         rows = [
-            Row(key, int(one.created_ms), int(one.accessed_ms), one.value, "", one.state)
+            Row(key, int(one.created_ms), int(one.accessed_ms), one.value, "", one.state, one.addresses)
             for key, one in records.items()
         ]
         return sorted(rows, key=lambda row: row.created_ms)

@@ -15,6 +15,7 @@ class Check(NamedTuple):
     ttl_ms: int | None
     """None keeps the record's TTL, and counts as the return of a pending login."""
     keeps_expiry: bool = False
+    address: str = ""
 
 
 class Limit(NamedTuple):
@@ -31,6 +32,7 @@ class NewRecord(NamedTuple):
     limit: Limit | None = None
     agent: str = ""
     state: State = ""
+    address: str = ""
 
 
 class Row(NamedTuple):
@@ -40,6 +42,8 @@ class Row(NamedTuple):
     value: str
     label: str
     state: str
+    addresses: tuple[str, ...]
+    """The newest first."""
 
 
 class Records(Protocol):
@@ -50,11 +54,11 @@ class Records(Protocol):
 
     def rename(self, key: str, new_key: str, user: str) -> bool: ...
 
-    def delete(self, key: str) -> bool: ...
+    def delete(self, key: str, reason: str) -> bool: ...
 
-    def delete_all(self, keys: Sequence[str]) -> None: ...
+    def delete_all(self, keys: Sequence[str], reason: str) -> None: ...
 
-    def delete_user(self, user: str, prefix: str, except_key: str | None = None) -> int: ...
+    def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int: ...
 
     def rows(self, user: str, prefix: str) -> list[Row]: ...
 

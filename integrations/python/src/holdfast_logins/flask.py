@@ -17,7 +17,7 @@ from ._logins import Logins
 
 __all__ = ["HoldfastLogins"]
 
-SETTINGS = ("URL", "CLIENT", "PREFIX", "LIMIT", "LIFETIME", "USER")
+SETTINGS = ("URL", "CLIENT", "PREFIX", "LIMIT", "LIFETIME", "USER", "ADDRESSES")
 
 
 class HoldfastLogins:
@@ -69,15 +69,15 @@ class HoldfastLogins:
             requests.drop_login()
         return is_ended
 
-    def end_other_devices(self) -> int:
+    def end_other_devices(self, *, reason: str = "other-device") -> int:
         """Logs out the user's other devices, and returns their number. Copies of this one's cookies end too."""
         login = requests.current_login()
         get_logins().require_recent(login)
-        return requests.end_other_logins(login)
+        return requests.end_other_logins(login, reason)
 
-    def end_all_devices(self, user: Any) -> int:
+    def end_all_devices(self, user: Any, *, reason: str = "application") -> int:
         """Logs out any user, given as an object or by its `get_id()`, and counts the logins. It needs no request."""
-        return get_logins().end_all(require_user(user))
+        return get_logins().end_all(require_user(user), reason)
 
 
 def _configure(app: Flask) -> Logins:

@@ -9,7 +9,10 @@ export interface Device {
   readonly label: string;
   /** The `User-Agent` header of the login. */
   readonly agent: string;
+  /** The address of the login. */
   readonly address: string;
+  /** The last three addresses from which it was used, the newest first. */
+  readonly addresses: readonly string[];
   readonly createdAt: Date;
   readonly lastUsedAt: Date;
   readonly isCurrent: boolean;
@@ -21,7 +24,7 @@ export interface Device {
   readonly count: number;
 }
 
-/** A row of `SESSION.LIST`. A proxy of 0.10.0 reports no state. */
+/** A row of `SESSION.LIST`. A proxy of 0.10.0 reports no state and no addresses. */
 export type Row = readonly [
   key: string,
   createdMs: number,
@@ -29,14 +32,19 @@ export type Row = readonly [
   value: string | null,
   label: string | null,
   state?: string | null,
+  addresses?: readonly string[],
 ];
 
-export function deviceOf(id: string, [, createdMs, usedMs, value, label, state]: Row, isCurrent: boolean): Device {
+export function deviceOf(id: string, row: Row, isCurrent: boolean): Device {
+  const [, createdMs, usedMs, value, label, state, addresses = []] = row;
+  const { agent, address } = detailsOf(value);
   return {
     id,
     kind: id.startsWith('t') ? 'transition' : id.startsWith('i') ? 'impersonation' : 'device',
     label: label ?? '',
-    ...detailsOf(value),
+    agent,
+    address,
+    addresses: addresses.length === 0 && address !== '' ? [address] : addresses,
     createdAt: new Date(Number(createdMs)),
     lastUsedAt: new Date(Number(usedMs)),
     isCurrent,

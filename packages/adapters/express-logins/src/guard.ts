@@ -1,5 +1,6 @@
 import type { LoginsOptions } from './options.ts';
 import type { CheckKind, Login, Records } from './records.ts';
+import { SentAddresses } from './sent-addresses.ts';
 import { type Data, fieldOf, hasAnyState, logRefusal, type State, stateOf, userOf } from './session-state.ts';
 
 /** What a guard must know about a request that is passing its middleware. */
@@ -18,6 +19,7 @@ export class Guard {
   readonly running = new Set<RunningRequest>();
   /** The states that were checked while their sessions were loaded, so that a page costs no second check. */
   readonly checked = new WeakMap<object, State>();
+  readonly sentAddresses = new SentAddresses();
 
   constructor(records: Records, options: LoginsOptions) {
     this.records = records;
@@ -48,7 +50,7 @@ export class Guard {
   async endLogins(id: string, data: Data): Promise<void> {
     const running = [...this.running];
     const ended = this.#stored(data)?.chain.filter((login) => !running.some((one) => one.holdsElsewhere(login, id)));
-    await Promise.all(ended?.map((login) => this.records.delete(login)) ?? []);
+    await Promise.all(ended?.map((login) => this.records.delete(login, 'application')) ?? []);
   }
 
   /** Restarts the TTLs of a saved session's records. */

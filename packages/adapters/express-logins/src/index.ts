@@ -4,4 +4,4 @@ export type { Device } from './devices.ts';
 export { LoginsError } from './errors.ts';
 export { expressLogins, type Logins } from './middleware.ts';
 export type { LoginsOptions } from './options.ts';
-export type { RequestLogins } from './request-logins.ts';
+export type { EndOptions, RequestLogins } from './request-logins.ts';

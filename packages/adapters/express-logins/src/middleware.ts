@@ -8,7 +8,7 @@ import { guardStore } from './guarded-store.ts';
 import { HeldResponse } from './held-response.ts';
 import { checkOptions, checkPositive, type LoginsOptions, userIdOf } from './options.ts';
 import { Records } from './records.ts';
-import type { RequestLogins } from './request-logins.ts';
+import type { EndOptions, RequestLogins } from './request-logins.ts';
 import { type Request, SessionLogins } from './session-logins.ts';
 import { defaultUser, hasAnyState } from './session-state.ts';
 import { standIn } from './stand-in.ts';
@@ -26,7 +26,7 @@ export interface Logins {
   /** A user's devices, oldest first, as for an administrator's page. */
   devicesOf(user: UserId): Promise<Device[]>;
   /** Ends all of a user's logins, as after a password reset. Resolves to their number. */
-  endAll(user: UserId): Promise<number>;
+  endAll(user: UserId, options?: EndOptions): Promise<number>;
   /**
    * Admits these users' logins from before the package, for `lifetime` seconds. Run it once, before the package is deployed.
    * Resolves to the number of users.
@@ -57,7 +57,7 @@ export function expressLogins(options: LoginsOptions): Logins {
       return logins;
     },
     devicesOf: async (user) => records.list(userIdOf(user)),
-    endAll: async (user) => records.endAll(userIdOf(user)),
+    endAll: async (user, { reason = 'application' } = {}) => records.endAll(userIdOf(user), reason),
     async beginTransition(users, lifetime, { tenant } = {}) {
       checkPositive("the transition's lifetime", lifetime);
       if (typeof users === 'string') throw misconfigured('the transition needs a list of IDs.');

@@ -30,13 +30,27 @@ export interface LoginsOptions {
   readonly lifetime?: number | undefined;
   /** For how many seconds the store keeps an idle session whose cookie has no expiry. Default: one day. */
   readonly ttl?: number | undefined;
+  /** With `false`, the package sends and stores no IP address. Default: `true`. */
+  readonly addresses?: boolean | undefined;
   /** Is called when the package has given a session a new ID, as `endOthers` does, for an application that keeps a list of IDs. */
   readonly onRegenerate?: ((req: IncomingMessage, previousId: string) => unknown) | undefined;
   /** Gets the reason for each refused request, and warnings. Default: `console.warn`. */
   readonly log?: ((message: string) => void) | undefined;
 }
 
-const names = ['url', 'client', 'prefix', 'store', 'user', 'limit', 'lifetime', 'ttl', 'onRegenerate', 'log'];
+const names = [
+  'url',
+  'client',
+  'prefix',
+  'store',
+  'user',
+  'limit',
+  'lifetime',
+  'ttl',
+  'addresses',
+  'onRegenerate',
+  'log',
+];
 
 export function checkOptions(options: LoginsOptions): void {
   const unknown = Object.keys(options ?? {}).find((name) => !names.includes(name));
@@ -47,6 +61,8 @@ export function checkOptions(options: LoginsOptions): void {
     throw misconfigured('give either the option url or the option client.');
   if (options.store !== undefined && typeof options.store?.createSession !== 'function')
     throw misconfigured('the option store must be the store that you give to express-session.');
+  if (typeof (options.addresses ?? true) !== 'boolean')
+    throw misconfigured('the option addresses must be true or false.');
   const { limit, lifetime, ttl } = options;
   for (const [name, value] of Object.entries({
     limit: typeof limit === 'function' ? undefined : limit,

@@ -2,7 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Send } from './connection.ts';
 import { type Device, deviceOf, folded, groupOf, type Row } from './devices.ts';
-import { misconfigured } from './errors.ts';
+import { isTooNew, misconfigured } from './errors.ts';
 import { type LoginsOptions, userIdOf } from './options.ts';
 
 /** What a session must keep to find its record. A login from before the package has no secret. */
@@ -10,6 +10,8 @@ export interface Login {
   readonly user: string;
   readonly secret?: string;
   readonly isImpersonation?: boolean;
+  /** The address with which the record was created. */
+  readonly address?: string;
 }
 
 export interface NewLogin {
@@ -28,7 +30,7 @@ const HEADER_LENGTH_MAX = 256;
 /** A check skips its write until the expiry would move by 1%. */
 const TTL_MARGIN = 1.02;
 const TRANSITION_BATCH = 100;
-/** For this long after a proxy has rejected `KEEPTTL`, checks omit it, so that a page still costs one command. */
+/** For this long after a proxy has rejected a check or an ending, these have the form of 0.10.0, so that a page still costs one command. */
 const OLD_PROXY_MS = 60_000;
 
 const newSecret = (): string => randomBytes(24).toString('base64url');
@@ -49,7 +51,7 @@ export class Records {
   readonly #send: Send;
   readonly #options: LoginsOptions;
   readonly #prefix: string;
-  #omitsKeepTtlUntilMs = 0;
+  #isOldProxyUntilMs = 0;
 
   constructor(send: Send, options: LoginsOptions) {
     this.#send = send;
@@ -57,22 +59,39 @@ export class Records {
     this.#prefix = `${options.prefix}login:`;
   }
 
-  async create({ user, kind, limit, ttlMs, agent, address }: NewLogin): Promise<Login> {
+  async create({ user, kind, limit, ttlMs, agent, address: reported }: NewLogin): Promise<Login> {
     const { lifetime } = this.#options;
-    const login = { user, secret: newSecret(), ...(kind === 'impersonation' && { isImpersonation: true }) };
-    const details = { agent: cleaned(agent), address: cleaned(address) };
+    const address = this.addressToSend(reported);
+    const login = {
+      user,
+      secret: newSecret(),
+      ...(kind === 'impersonation' && { isImpersonation: true }),
+      ...(address && { address }),
+    };
+    const details = { agent: cleaned(agent), address };
     const words = ['SESSION.CREATE', this.#keyOf(login), user, JSON.stringify(details), 'PX', withMargin(ttlMs)];
     if (lifetime !== undefined) words.push('LIFETIME', `${lifetime * 1_000}`);
     if (limit !== undefined) words.push('LIMIT', `${limit}`, 'PREFIX', `${this.#prefix}d`);
     words.push('AGENT', details.agent);
-    if (kind === 'impersonation') await this.#send(...words);
-    else await this.#sendWith(kind === 'machine' ? 'MACHINE' : 'PENDING', words);
+    const state = kind === 'impersonation' ? [] : [kind === 'machine' ? 'MACHINE' : 'PENDING'];
+    await this.#sendEither([...words, ...(address ? ['ADDRESS', address] : []), ...state], words);
     return login;
   }
 
+  /** Empty if there is none, or if addresses are turned off. */
+  addressToSend(reported: string | undefined): string {
+    return this.#options.addresses === false ? '' : cleaned(reported);
+  }
+
+  /** Records the address of a request that the store has admitted. A failure loses only the address. */
+  async noteAddress(chain: readonly Login[], address: string): Promise<void> {
+    if (Date.now() < this.#isOldProxyUntilMs) return;
+    await this.firstEnded(chain, 'use, keeping the expiry', address).catch(() => {});
+  }
+
   /** Resolves to undefined if all records exist. */
-  async firstEnded(chain: readonly Login[], kind: CheckKind): Promise<Login | undefined> {
-    const replies = await Promise.all(chain.map((login) => this.#check(login, kind)));
+  async firstEnded(chain: readonly Login[], kind: CheckKind, address = ''): Promise<Login | undefined> {
+    const replies = await Promise.all(chain.map((login) => this.#check(login, kind, address)));
     return chain.find((_, at) => Number(replies[at]) === 0);
   }
 
@@ -94,36 +113,36 @@ export class Records {
     return folded(await this.#recordsOf(user, current));
   }
 
-  async logOut(login: Login): Promise<void> {
+  async logOut(login: Login, reason: string): Promise<void> {
     // The end of an impersonation ends none of the target's devices, so it leaves their old logins alone.
-    if (!login.isImpersonation) await this.#endTransition(login.user);
-    await this.delete(login);
+    if (!login.isImpersonation) await this.#endTransition(login.user, reason);
+    await this.delete(login, reason);
   }
 
   /** Leaves a transition record alone, because it stands for other sessions too. */
-  async delete(login: Login): Promise<void> {
-    if (login.secret !== undefined) await this.#send('DEL', this.#keyOf(login));
+  async delete(login: Login, reason: string): Promise<void> {
+    if (login.secret !== undefined) await this.#end(this.#keyOf(login), reason);
   }
 
   /** Ends every record in one row of the current user's list. Resolves to whether the user had this device. */
   async endDevice(current: Login, id: string): Promise<boolean> {
     if (typeof id !== 'string' || !/^[dit][0-9a-f]{31}$/.test(id)) return false;
     const { user } = current;
-    const hadTransition = await this.#endTransition(user);
+    const hadTransition = await this.#endTransition(user, 'other-device');
     if (id === idOf({ user })) return hadTransition;
     const records = await this.#recordsOf(user, current);
     const named = records.find((record) => record.id === id);
     if (!named?.isPending && !named?.isMachine)
-      return Number(await this.#send('SESSION.DELUSER', user, 'PREFIX', this.#prefix + id)) > 0;
+      return (await this.#endMany([user, 'PREFIX', this.#prefix + id], 'other-device')) > 0;
     const row = records.filter((record) => groupOf(record) === groupOf(named));
     // A cluster client cannot delete the keys of several hash slots in one command.
-    await Promise.all(row.map((record) => this.#send('DEL', this.#prefix + record.id)));
+    await Promise.all(row.map((record) => this.#end(this.#prefix + record.id, 'other-device')));
     return true;
   }
 
-  async endAll(user: string, except?: Login): Promise<number> {
+  async endAll(user: string, reason: string, except?: Login): Promise<number> {
     const kept = except === undefined ? [] : ['EXCEPT', this.#keyOf(except)];
-    return Number(await this.#send('SESSION.DELUSER', user, 'PREFIX', this.#prefix, ...kept));
+    return this.#endMany([user, 'PREFIX', this.#prefix, ...kept], reason);
   }
 
   async beginTransition(
@@ -151,33 +170,52 @@ export class Records {
     return count;
   }
 
-  #check(login: Login, kind: CheckKind): Promise<unknown> {
+  #check(login: Login, kind: CheckKind, address: string): Promise<unknown> {
     if (kind === 'look') return this.#send('EXISTS', this.#keyOf(login));
     const words = ['SESSION.CHECK', this.#keyOf(login), login.user];
-    if (kind === 'use' || Date.now() < this.#omitsKeepTtlUntilMs) return this.#send(...words);
-    return this.#sendWith('KEEPTTL', words);
+    const options = [...(address && login.secret ? ['ADDRESS', address] : []), ...(kind === 'use' ? [] : ['KEEPTTL'])];
+    return this.#sendRemembering([...words, ...options], words);
   }
 
   async #recordsOf(user: string, current: Login | undefined): Promise<Device[]> {
     const words = ['SESSION.LIST', user, 'PREFIX', this.#prefix, 'WITHVALUES'];
-    const rows = (await this.#sendWith('WITHSTATE', words)) as Row[];
+    const rows = (await this.#sendEither([...words, 'WITHSTATE', 'WITHADDRESSES'], words)) as Row[];
     const currentKey = current && this.#keyOf(current);
     return rows.map((row) => deviceOf(row[0].slice(this.#prefix.length), row, row[0] === currentKey));
   }
 
-  /** A proxy of 0.10.0 rejects the option, and has then done nothing, so the command is repeated without it. */
-  async #sendWith(option: 'PENDING' | 'MACHINE' | 'KEEPTTL' | 'WITHSTATE', words: readonly string[]): Promise<unknown> {
+  /** A proxy of 0.10.0 rejects the newer form, and has then done nothing, so the command is repeated in the older one. */
+  async #sendEither(newer: readonly string[], older: readonly string[], onRejected?: () => void): Promise<unknown> {
     try {
-      return await this.#send(...words, option);
+      return await this.#send(...newer);
     } catch (error) {
-      if (!(error as Error).message.includes('ERR syntax error')) throw error;
-      if (option === 'KEEPTTL') this.#omitsKeepTtlUntilMs = Date.now() + OLD_PROXY_MS;
-      return this.#send(...words);
+      if (!isTooNew(error as Error) || newer.length === older.length) throw error;
+      onRejected?.();
+      return this.#send(...older);
     }
   }
 
-  async #endTransition(user: string): Promise<boolean> {
-    return Number(await this.#send('DEL', this.#keyOf({ user }))) > 0;
+  /** Like `#sendEither`, for the frequent commands. */
+  #sendRemembering(newer: readonly string[], older: readonly string[]): Promise<unknown> {
+    if (Date.now() < this.#isOldProxyUntilMs) return this.#send(...older);
+    return this.#sendEither(newer, older, () => {
+      this.#isOldProxyUntilMs = Date.now() + OLD_PROXY_MS;
+    });
+  }
+
+  async #end(key: string, reason: string): Promise<boolean> {
+    return Number(await this.#sendRemembering(['SESSION.END', key, 'REASON', reason], ['DEL', key])) > 0;
+  }
+
+  /** @param selection the arguments of SESSION.DELUSER */
+  async #endMany(selection: readonly string[], reason: string): Promise<number> {
+    const words = ['SESSION.DELUSER', ...selection];
+    // A reason of another type must not fail the ending.
+    return Number(await this.#sendRemembering([...words, 'REASON', String(reason)], words));
+  }
+
+  #endTransition(user: string, reason: string): Promise<boolean> {
+    return this.#end(this.#keyOf({ user }), reason);
   }
 
   #keyOf(login: Login): string {

@@ -1,5 +1,10 @@
 import type { Device } from './devices.ts';
 
+export interface EndOptions {
+  /** Why the logins end, for the history, such as `password-change` or `account-deleted`. */
+  readonly reason?: string | undefined;
+}
+
 /** `req.logins`. Each method that needs a user throws a `LoginsError` with the status 401 without one. */
 export interface RequestLogins {
   /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
@@ -32,7 +37,7 @@ export interface RequestLogins {
   /** Ends one of the user's devices, with all logins that it stands for, and resolves to whether there was one with this ID. */
   end(id: string): Promise<boolean>;
   /** Ends the user's other devices, and any copy of this one's cookie. Resolves to the number of devices. */
-  endOthers(): Promise<number>;
+  endOthers(options?: EndOptions): Promise<number>;
 }
 
 declare global {

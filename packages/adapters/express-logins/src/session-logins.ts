@@ -7,7 +7,7 @@ import { checkKindOf, fixedTtlOf } from './guarded-store.ts';
 import { checkPositive, type LoginsOptions, limitOf, type SessionStore } from './options.ts';
 import { idOf, type Login, type Records } from './records.ts';
 import { readRemembered, writeRemembered } from './remember-cookie.ts';
-import type { RequestLogins } from './request-logins.ts';
+import type { EndOptions, RequestLogins } from './request-logins.ts';
 import { anonymous, logRefusal, type State, stateOf, userOf } from './session-state.ts';
 
 /** What Express, express-session and Passport add to a request. */
@@ -83,7 +83,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
       if (user === undefined) return;
       const session = this.#session();
       const checked = this.#guard.checked.get(session);
-      if (checked?.chain.at(-1)?.user === user) this.#state = checked;
+      if (checked?.chain.at(-1)?.user === user) this.#adopt(checked);
       else await this.#admit(stateOf(session[this.#field], user));
     });
   }
@@ -109,14 +109,14 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     this.#isRefused = false;
     if (await this.#orDetach(async () => this.#user() !== undefined)) return this.start();
     delete this.#req.session?.[this.#field];
-    await this.#logOutFrom(0);
+    await this.#logOutFrom(0, 'logout');
   }
 
   /** Records a logout whose response was closed before its end, as an event stream's is. */
   async settleUnfinished(): Promise<void> {
     // Before the headers, a session without a user may be halfway through a login, which must find its chain unchanged.
     if ((this.#req.session && !this.#hasSentHeaders()) || this.#user() !== undefined) return;
-    await Promise.all(this.#state.chain.map((login) => this.#records.logOut(login)));
+    await Promise.all(this.#state.chain.map((login) => this.#records.logOut(login, 'logout')));
   }
 
   start({ isAuthenticated = false } = {}): Promise<void> {
@@ -128,7 +128,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
         );
       if (this.#hasEnded) throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
       // With this user's credentials, a login over another user's is no impersonation.
-      if (isAuthenticated && this.#state.chain[0]?.user !== user) await this.#logOutFrom(0);
+      if (isAuthenticated && this.#state.chain[0]?.user !== user) await this.#logOutFrom(0, 'replaced');
       const position = this.#state.chain.findIndex((login) => login.user === user);
       if (position === -1) await this.#addLogin(user);
       else await this.#repeatLogin(position, isAuthenticated);
@@ -152,7 +152,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
       if (user === undefined) throw misconfigured('resume() found no user in the session. Log the user in first.');
       const { secret, ttlMs = 0 } = readRemembered(this.#req, this.#options.prefix) ?? {};
       const login = secret === undefined ? { user } : { user, secret };
-      const isLive = (await this.#records.firstEnded([login], 'use')) === undefined;
+      const isLive = (await this.#records.firstEnded([login], 'use', this.#address())) === undefined;
       if (isLive) await this.#store({ chain: [login], ttlMs, authenticatedMs: 0 }, true);
       else await this.#refuse(login);
       return isLive;
@@ -178,7 +178,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     return hasEnded;
   }
 
-  async endOthers(): Promise<number> {
+  async endOthers({ reason = 'other-device' }: EndOptions = {}): Promise<number> {
     const login = this.#confirmed();
     this.#checkHeaders();
     await this.#checkAgain(this.#state.chain.slice(0, -1));
@@ -186,11 +186,19 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     await this.#store({ ...this.#state, chain: [...this.#state.chain.slice(0, -1), renewed] }, true);
     if (!login.isImpersonation && readRemembered(this.#req, this.#options.prefix)?.secret === login.secret)
       this.#setCookie();
-    return this.#records.endAll(login.user, renewed);
+    return this.#records.endAll(login.user, reason, renewed);
+  }
+
+  /** Takes over the state that the store has checked. The page does not wait for its address to be recorded. */
+  #adopt(state: State): void {
+    this.#state = state;
+    const [login, address] = [state.chain.at(-1), this.#address()];
+    if (login?.secret !== undefined && address !== '' && this.#guard.sentAddresses.claim(login, address))
+      void this.#records.noteAddress(state.chain, address);
   }
 
   async #admit(state: State): Promise<void> {
-    const ended = await this.#records.firstEnded(state.chain, checkKindOf(this.#req.sessionStore));
+    const ended = await this.#records.firstEnded(state.chain, checkKindOf(this.#req.sessionStore), this.#address());
     if (ended === undefined) this.#state = state;
     else await this.#refuse(ended);
   }
@@ -209,17 +217,17 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   /** A repeated login, or the return from an impersonation, keeps its record. */
   async #repeatLogin(position: number, isAuthenticated: boolean): Promise<void> {
-    await this.#logOutFrom(position + 1);
+    await this.#logOutFrom(position + 1, 'impersonation-end');
     const state = await this.#extended();
     await this.#store(isAuthenticated ? { ...state, authenticatedMs: Date.now() } : state, false);
   }
 
   /** Ends the logins from this position of the chain on. The last authentication was for one of them. */
-  async #logOutFrom(position: number): Promise<void> {
+  async #logOutFrom(position: number, reason: string): Promise<void> {
     const { chain, ttlMs } = this.#state;
     if (position >= chain.length) return;
     this.#state = position === 0 ? anonymous : { chain: chain.slice(0, position), ttlMs, authenticatedMs: 0 };
-    await Promise.all(chain.slice(position).map((login) => this.#records.logOut(login)));
+    await Promise.all(chain.slice(position).map((login) => this.#records.logOut(login, reason)));
   }
 
   /** Makes the records last as long as the session. */
@@ -321,6 +329,10 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   #user(): string | undefined {
     return userOf(this.#req.session, this.#options);
+  }
+
+  #address(): string {
+    return this.#records.addressToSend(this.#req.ip);
   }
 
   #ttlMs(): number {

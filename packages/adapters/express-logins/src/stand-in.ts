@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import type { Send } from './connection.ts';
 
 interface Entry {
@@ -11,12 +12,18 @@ interface Entry {
   /** Orders entries that were created within one millisecond. */
   readonly position: number;
   usedMs: number;
+  /** The newest first. */
+  addresses: readonly string[];
+  /** When a check last added one. */
+  addressAddedMs: number;
   state: 'pending' | 'machine' | null;
 }
 
 /** For each user, of pending and machine records together. */
 const UNCOUNTED_MAX = 100;
 const ID_LENGTH = 32;
+const ADDRESSES_MAX = 3;
+const ADDRESS_INTERVAL_MS = 60_000;
 
 /** Runs the commands of `Records` in this process. It admits every login that it has not ended itself. */
 export function standIn(): Send {
@@ -26,7 +33,7 @@ export function standIn(): Send {
       case 'SESSION.CREATE':
         return records.create(first, second, rest);
       case 'SESSION.CHECK':
-        return records.check(first, second, rest[0] !== 'PX');
+        return records.check(first, second, rest[0] !== 'PX', rest[0] === 'ADDRESS' ? rest[1] : undefined);
       case 'EXISTS':
         return Number(!records.hasEnded(first));
       case 'SESSION.RENAME':
@@ -35,13 +42,21 @@ export function standIn(): Send {
         return records
           .of(first, rest[0] ?? '')
           .sort(([, left], [, right]) => left.position - right.position)
-          .map(([key, { createdMs, usedMs, value, state }]) => [key, createdMs, usedMs, value, null, state]);
+          .map(([key, { createdMs, usedMs, value, state, addresses }]) => [
+            key,
+            createdMs,
+            usedMs,
+            value,
+            null,
+            state,
+            addresses,
+          ]);
       case 'SESSION.DELUSER':
         return records
           .of(first, rest[0] ?? '')
-          .filter(([key]) => key !== rest[2])
+          .filter(([key]) => rest[1] !== 'EXCEPT' || key !== rest[2])
           .map(([key]) => records.end(key)).length;
-      case 'DEL':
+      case 'SESSION.END':
         return records.end(first);
       default:
         // The transition's marker, which the stand-in does not need.
@@ -53,6 +68,11 @@ export function standIn(): Send {
 const isTransition = (key: string): boolean => key.at(-ID_LENGTH) === 't';
 /** The prefix that the key shares with all records of its kind. */
 const kindOf = (key: string): string => key.slice(0, 1 - ID_LENGTH);
+
+/** Empty unless this is an IP address. As on the server, it loses its zone, and an IPv4 address its IPv6 prefix. */
+function addressesOf(text = ''): string[] {
+  return isIP(text) === 0 ? [] : [text.replaceAll(/^::ffff:(?=\d+\.)|%.*/gi, '')];
+}
 
 class MemoryRecords {
   /** In the order of their last use. */
@@ -86,7 +106,7 @@ class MemoryRecords {
     return 'OK';
   }
 
-  check(key: string, user: string, isReturn: boolean): number {
+  check(key: string, user: string, isReturn: boolean, address?: string): number {
     if (isTransition(key)) return 1;
     const entry = this.#entries.get(key) ?? this.#entryOf(user, []);
     if (this.hasEnded(key) || entry.user !== user) return 0;
@@ -99,6 +119,11 @@ class MemoryRecords {
       entry.state = null;
     }
     entry.usedMs = Date.now();
+    const added = addressesOf(address).filter((one) => !entry.addresses.includes(one));
+    if (added.length > 0 && entry.usedMs - entry.addressAddedMs >= ADDRESS_INTERVAL_MS) {
+      entry.addresses = [...added, ...entry.addresses].slice(0, ADDRESSES_MAX);
+      entry.addressAddedMs = entry.usedMs;
+    }
     this.#entries.set(key, entry);
     return 1;
   }
@@ -131,6 +156,8 @@ class MemoryRecords {
       limit: Number(option('LIMIT') ?? Infinity),
       position: this.#created,
       usedMs: nowMs,
+      addresses: addressesOf(option('ADDRESS')),
+      addressAddedMs: 0,
       state,
     };
   }

@@ -126,6 +126,43 @@ describe("expressLogins and the sessions' store", () => {
     );
   });
 
+  it('logs in and out through a proxy that knows no reasons and addresses, and remembers that', async () => {
+    const { commands, options } = watchedClient((words) =>
+      words[0] === 'SESSION.END'
+        ? "ERR unknown command 'SESSION.END'"
+        : words.includes('ADDRESS') && 'ERR syntax error',
+    );
+    const browser = (await serve(sessions(), expressLogins(options)))();
+    for (const route of ['login/ann', 'logout']) assert.equal(await browser(route), 'null');
+    const names = commands.map(([name]) => name);
+    assert.deepEqual(names, ['SESSION.CREATE', 'SESSION.CREATE', 'SESSION.CHECK', 'SESSION.END', 'DEL', 'DEL']);
+  });
+
+  it('sends a new address once, and again when the server would take it', async () => {
+    const { commands, options } = watchedClient();
+    const [store, { now }] = [new session.MemoryStore(), Date];
+    const logins = expressLogins({ ...options, store });
+    let [ip, laterMs] = ['192.0.2.1', 0];
+    const move: RequestHandler = (req, _res, next) => next(void Object.defineProperty(req, 'ip', { value: ip }));
+    const browser = (await serve(move, sessions(store), logins))();
+    const pagesFrom = async (address: string): Promise<[number, unknown]> => {
+      [ip, commands.length] = [address, 0];
+      for (let page = 0; page < 3; page += 1) await browser('user');
+      return [commands.length, (await logins.devicesOf('ann'))[0]?.addresses];
+    };
+    Date.now = () => now() + laterMs;
+    try {
+      await browser('login/ann');
+      assert.deepEqual(await pagesFrom('192.0.2.1'), [3, ['192.0.2.1']]);
+      assert.deepEqual(await pagesFrom('192.0.2.2'), [4, ['192.0.2.2', '192.0.2.1']]);
+      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.2', '192.0.2.1']]);
+      laterMs = 61_000;
+      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.3', '192.0.2.2', '192.0.2.1']]);
+    } finally {
+      Date.now = now;
+    }
+  });
+
   it('keeps a record for as long as a store with disableTouch and a ttl of its own keeps the session', async () => {
     const weekS = 7 * 86_400;
     for (const ttl of [weekS, () => weekS]) {

@@ -158,7 +158,7 @@ def _check(login: Login, has_session: bool) -> bool:
     if login != state.login:
         state.login, state.has_kept_expiry = None, has_session and not is_renewed_by_every_request()
         with _anonymously():
-            is_admitted = get_logins().admit(login, keeps_expiry=state.has_kept_expiry)
+            is_admitted = get_logins().admit(login, keeps_expiry=state.has_kept_expiry, address=request.remote_addr)
         if not is_admitted:
             _refuse()
             return False
@@ -310,10 +310,10 @@ def current_login() -> Login:
     return login
 
 
-def end_other_logins(login: Login) -> int:
+def end_other_logins(login: Login, reason: str) -> int:
     """Ends the user's other devices, and the copies of this one's cookies."""
     with refusing():
         renewed = get_logins().renew(login)
     request_state().has_new_secret = True
     _store(renewed)
-    return get_logins().end_others(renewed)
+    return get_logins().end_others(renewed, reason)

@@ -45,8 +45,8 @@ def _on_new_password(app: Flask, user: Any, **_: object) -> None:
     try:
         if login and login.user == lasting_id and session.get("_user_id") == user.get_id():
             with suppress(NotLoggedInError):
-                end_other_logins(login)
+                end_other_logins(login, "password-change")
                 return
-        get_logins().end_all(lasting_id)
+        get_logins().end_all(lasting_id, "password-change")
     except ServerError as error:
         logger.warning("Could not end the records of user %r after a new password: %s", lasting_id, error)

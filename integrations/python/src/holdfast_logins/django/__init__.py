@@ -83,20 +83,20 @@ def end_device(request: HttpRequest, device_id: str) -> bool:
     return existed
 
 
-def end_other_devices(request: HttpRequest) -> int:
+def end_other_devices(request: HttpRequest, *, reason: str = "other-device") -> int:
     """Logs out the user's other devices, and returns their number. Copies of this one's cookies end too."""
     session = checked_session(request)
     get_logins().require_recent(session.current_login())
     try:
-        return session.end_other_logins()
+        return session.end_other_logins(reason)
     except NotLoggedInError:
         session.refuse(request)
         raise
 
 
-def end_all_devices(user: AbstractBaseUser) -> int:
+def end_all_devices(user: AbstractBaseUser, *, reason: str = "application") -> int:
     """Logs out every device of the user, and returns their number."""
-    return get_logins().end_all(record_user(user))
+    return get_logins().end_all(record_user(user), reason)
 
 
 astart = sync_to_async(start)

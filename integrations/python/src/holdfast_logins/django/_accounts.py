@@ -78,11 +78,11 @@ def _end_after_new_password(user: str, auth_hash: str) -> None:
             session.get(HASH_SESSION_KEY)
     sessions = [one for one in context.sessions() if one.login and one.login.up_to(user)]
     own = min(sessions, key=lambda one: one.get(HASH_SESSION_KEY) != auth_hash, default=None)
-    get_logins().end_all(user, own.login if own is not None else None)
+    get_logins().end_all(user, "password-change", own.login if own is not None else None)
 
     def end_own() -> None:
         if own is not None and own.login and own.login.user == user and own.is_outdated_by(context.auth_hashes[user]):
-            get_logins().drop(own.login)
+            get_logins().drop(own.login, "password-change")
 
     # Outside a request, nothing tells when the caller has finished with its session.
     if context.is_request:
@@ -107,13 +107,13 @@ def _end_after_deletion(user: str) -> None:
     context = current_context()
     own = next(iter(context.sessions()), None) if context.is_request else None
     spared = own.login if own is not None and own.login and own.login.up_to(user) else None
-    get_logins().end_all(user, spared)
+    get_logins().end_all(user, "account-deleted", spared)
 
     def end_spared() -> None:
         login = own.login if own is not None else None
         if login and (kept := login.up_to(user)) and (kept == login or not login.claims[len(kept.claims)].is_new):
-            get_logins().end_all(user)
-            get_logins().drop(login)
+            get_logins().end_all(user, "account-deleted")
+            get_logins().drop(login, "account-deleted")
 
     if spared:
         context.at_end(end_spared)

@@ -19,6 +19,7 @@ from django.dispatch import receiver
 from .._errors import ConfigurationError, NotLoggedInError
 from .._login import SESSION_FIELD, Login, user_id
 from .._logins import has_ttl_for
+from ._addresses import address_of, note_request
 from ._context import current_context
 from ._settings import OWN_ENGINE, get_logins, is_test_with_stand_in, option
 from ._users import lazy_user
@@ -70,6 +71,7 @@ class CheckedSession(SessionBase):
         self._record_users: dict[str, str] = {}
         self.is_machine = False
         current_context().add_session(self)
+        note_request(self)
 
     def load(self) -> dict[str, Any]:
         # The request has already failed, and its error page gets no user.
@@ -112,7 +114,7 @@ class CheckedSession(SessionBase):
         def end() -> None:
             others = [one for one in (self, *context.sessions()) if one.session_key not in (None, key)]
             if login and not any(one.login and one.login.secrets & login.secrets for one in others):
-                get_logins().drop(login)
+                get_logins().drop(login, "application")
 
         if login and self.login and key == self.session_key:
             context.at_end(end)  # The view may still save this session under a new key.
@@ -186,7 +188,8 @@ class CheckedSession(SessionBase):
         # If this request has created the record, only its own `Login` knows that the check is no return.
         login = next((one.login for one in current_context().sessions() if one.login == login), None) or login
         keeps_expiry = not self._renews_when_loaded()
-        return login if get_logins().admit(login, keeps_expiry=keeps_expiry, forget=self.clear) else None
+        is_admitted = get_logins().admit(login, keeps_expiry=keeps_expiry, address=address_of(self), forget=self.clear)
+        return login if is_admitted else None
 
     def _renews_when_loaded(self) -> bool:
         """Django's own engines renew a session only when they save it. Others might do so when they load it."""
@@ -223,7 +226,7 @@ class CheckedSession(SessionBase):
         elif self._has_new_password():
             # If the record is gone, the next request is refused.
             with suppress(NotLoggedInError):
-                self.end_other_logins()
+                self.end_other_logins("password-change")
         self._follow_expiry()
 
     def _has_new_password(self) -> bool:
@@ -285,9 +288,9 @@ class CheckedSession(SessionBase):
                 _forget_user(request)
             raise
 
-    def end_other_logins(self) -> int:
+    def end_other_logins(self, reason: str) -> int:
         self.store_login(get_logins().renew(self.current_login()))
-        return get_logins().end_others(self.current_login())
+        return get_logins().end_others(self.current_login(), reason)
 
     def refuse(self, request: HttpRequest) -> None:
         _forget_user(request)

@@ -17,7 +17,7 @@ from .._logins import MEMORY_URL, Logins
 
 SETTING = "HOLDFAST_LOGINS"
 OWN_ENGINE = "holdfast_logins.django.sessions"
-RECORD_OPTIONS = ("URL", "CLIENT", "PREFIX", "LIMIT", "LIFETIME", "USER")
+RECORD_OPTIONS = ("URL", "CLIENT", "PREFIX", "LIMIT", "LIFETIME", "USER", "ADDRESSES")
 
 
 def _options() -> dict[str, Any]:
