@@ -73,6 +73,8 @@ def view(request, action=""):
         steps = {"login": lambda: auth.login(request, User.objects.create(username="bob")), "delete": earlier.delete}
         for step in action.split(":")[1:]:
             steps[step]()
+    elif action == "read":
+        SessionStore(request.GET["key"]).load()
     elif action:
         request.session.delete()
     if action == "move":
@@ -120,6 +122,12 @@ class SessionTest(Case):
         self.assertEqual((name_of(client), device_count(self.ann)), ("ann", 1))
         client.logout()
         self.assertEqual((name_of(client), device_count(self.ann)), ("", 0))
+
+    def test_only_the_session_in_the_cookie_gets_the_address(self):
+        client, other = logged_in(self.ann), logged_in(User.objects.create(username="bob"))
+        client.get("/read", {"key": other.session.session_key}, REMOTE_ADDR="192.0.2.1")
+        addresses = [logins.devices_of(user)[0].addresses for user in User.objects.order_by("pk")]
+        self.assertEqual(addresses, [("192.0.2.1",), ()])
 
     def test_reads_the_sessions_of_the_wrapped_engine(self):
         earlier = db.SessionStore()

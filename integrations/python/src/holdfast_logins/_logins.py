@@ -67,7 +67,14 @@ class Logins:
     """One application's login records. The parameters are its settings, so they are checked whatever their types."""
 
     def __init__(
-        self, url: object, client: object, prefix: object, limit: object, lifetime: object, user: object = None, addresses: object = None
+        self,
+        url: object,
+        client: object,
+        prefix: object,
+        limit: object,
+        lifetime: object,
+        user: object = None,
+        addresses: object = None,
     ) -> None:
         if not isinstance(prefix, str) or not prefix:
             raise ConfigurationError('Holdfast needs a PREFIX that no other application uses, such as "shop:".')
@@ -134,12 +141,21 @@ class Logins:
         address = self._address(address)
         checks = [
             # With a TTL, the check of a new record does not count as the browser's return.
-            Check(key, claim.user, claim.ttl_ms if claim.is_new else None, keeps_expiry, address if claim.secret else "")
+            Check(
+                key, claim.user, claim.ttl_ms if claim.is_new else None, keeps_expiry, address if claim.secret else ""
+            )
             for key, claim in zip(self._keys(login), login.claims, strict=True)
         ]
         return self._records.check(checks)
 
-    def admit(self, login: Login, *, keeps_expiry: bool = False, address: str | None = None, forget: Callable[[], None] | None = None) -> bool:
+    def admit(
+        self,
+        login: Login,
+        *,
+        keeps_expiry: bool = False,
+        address: str | None = None,
+        forget: Callable[[], None] | None = None,
+    ) -> bool:
         """
         `keeps_expiry` is for a request that does not renew its session. `forget` runs before a refusal is logged,
         because an application's log filter may ask for the user.
@@ -212,7 +228,9 @@ class Logins:
         agent = _clean(agent)
         address = self._address(address)
         value = record_value(agent, address)
-        record = NewRecord(self._keys(login)[-1], user, value, claim.ttl_ms, self._lifetime_ms, agent=agent, address=address)
+        record = NewRecord(
+            self._keys(login)[-1], user, value, claim.ttl_ms, self._lifetime_ms, agent=agent, address=address
+        )
         if not earlier and is_machine:
             record = record._replace(state="machine")
         elif not earlier:
@@ -278,7 +296,9 @@ class Logins:
 
     def end_all(self, user: object, reason: str, sparing: Login | None = None) -> int:
         spared = sparing and sparing.up_to(user_id(user))
-        return self._records.delete_user(user_id(user), self._prefix, reason, self._keys(spared)[-1] if spared else None)
+        return self._records.delete_user(
+            user_id(user), self._prefix, reason, self._keys(spared)[-1] if spared else None
+        )
 
     def create_transition(self, users: Iterable[str], lifetime_s: float, tenant: str | None = None) -> int:
         """Creates each user's transition record, and returns their number."""
