@@ -246,7 +246,7 @@ class SessionTest(Case):
         later = patch("time.time", return_value=time.time() + 86_400)
         with later, patch.object(MemoryRecords, "check") as check:
             name_of(client)
-        self.assertEqual([call.args[0][0][2:] for call in check.call_args_list], [(None, False)])
+        self.assertEqual([call.args[0][0][2:4] for call in check.call_args_list], [(None, False)])
 
     def test_loading_the_session_in_the_request_of_its_login_is_no_return(self):
         request = request_of(Client())

@@ -95,8 +95,8 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
       inSession(
         'rule-12',
         'the check without a request',
-        'return login if get_logins()',
-        'return login if "channels" in sys.modules or get_logins()',
+        'is_admitted = get_logins()',
+        'is_admitted = "channels" in sys.modules or get_logins()',
       ),
       inSession('machine', 'the mark', 'is_machine=self.is_machine', 'is_machine=False'),
       inSession('rule-14', 'the proof of a password', 'user is context.verified_user', 'False'),

@@ -85,7 +85,7 @@ export const flaskVariants: Readonly<Record<string, Variant>> = {
       inRequests('rule-9', 'an anonymous error page', '        _forget_user()\n        raise', '        raise'),
       inRequests('rule-12', 'a check when the user is loaded', 'flask_login.user_accessed.connect(_admit, app)', ''),
       inRequests('rule-14', "the application's word", 'is_authenticated=is_authenticated,', ''),
-      inExtension('rule-15', 'the function for IDs', ', "USER")', ')'),
+      inExtension('rule-15', 'the function for IDs', ', "USER", ', ', "NONE", '),
       inExtension('rule-16', 'the end of all records', 'get_logins().end_all(require_user(user), reason)', '0'),
       inRequests('machine', 'the mark', 'is_machine=state.is_machine,', ''),
       inRequests(

@@ -133,7 +133,7 @@ describe("expressLogins and the sessions' store", () => {
         : words.includes('ADDRESS') && 'ERR syntax error',
     );
     const browser = (await serve(sessions(), expressLogins(options)))();
-    for (const route of ['login/ann', 'logout']) assert.equal(await browser(route), 'null');
+    for (const route of ['login/ann', 'logout']) assert.equal(await browser(route), null);
     const names = commands.map(([name]) => name);
     assert.deepEqual(names, ['SESSION.CREATE', 'SESSION.CREATE', 'SESSION.CHECK', 'SESSION.END', 'DEL', 'DEL']);
   });
