@@ -15,7 +15,11 @@ function pagesBelow(folder: string, depth: number): string[] {
   });
 }
 
-const paths = [...pagesBelow('', 2), ...pagesBelow('docs/using/frameworks/', 0)];
+const paths = [
+  ...pagesBelow('', 2),
+  ...pagesBelow('docs/using/frameworks/', 0),
+  ...pagesBelow('docs/reference/packages/', 0),
+];
 const pages = new Map(paths.map((path) => [path, readFileSync(new URL(path, root), 'utf8')]));
 
 /** Command lines of `holdfast` in blocks for a shell and between backticks, without what stands in quotes. */
