@@ -92,6 +92,8 @@ class LogWriter {
           .filter(isReleased),
       );
     this.#run({ type: 'restore-drop', restoreId: 'r' });
+    // The random commands rarely name a live session.
+    this.#run(store('lasting', { ttlMs: DAY_MS }), { type: 'persist', id: 'lasting' });
   }
 
   redis(): void {
