@@ -71,12 +71,14 @@ describe("the runbooks for users' sessions", function () {
       after(() => redis?.disconnect());
 
       /** @param time replaces the time in the page's commands */
-      async function run(name: string, time = ''): Promise<{ stdout: string; stderr: string }> {
+      async function run(name: string, time = '', tokenFile = 'on-call'): Promise<{ stdout: string; stderr: string }> {
         const script = (blocks.get(name) ?? assert.fail(name))
           .replaceAll('--db 5', `--db ${db}`)
+          .replace('--not-by shop', `--not-by shop${db}`)
+          .replace('create alice', `create alice${db}`)
           .replaceAll('2026-11-23T12:00:00Z', time);
         const holdfast = `holdfast() { '${process.execPath}' '${command}' "$@" --timeout 1m; }`;
-        const env = { ...process.env, HOLDFAST_NODE: node.address, HOLDFAST_TOKEN_FILE: 'on-call' };
+        const env = { ...process.env, HOLDFAST_NODE: node.address, HOLDFAST_TOKEN_FILE: tokenFile };
         const result = await runProgram(['sh', '-ec', `${holdfast}\n${script}`], { cwd: cluster.directory, env });
         assert.equal(result.code, 0, result.stderr);
         return result;
@@ -139,6 +141,27 @@ describe("the runbooks for users' sessions", function () {
         const audit = (await run('audit')).stdout;
         assert.match(audit, line);
         assert.doesNotMatch(audit + stdout, /shop:|[0-9a-f]{31}/);
+      });
+
+      it("spot a stolen cookie, let a helpdesk end that device, and list the operators' endings", async () => {
+        const token = (await run('helpdesk', '', 'root')).stdout.trim();
+        const user = `7${db}`;
+        await redis.call('SESSION.END', await logIn(user, 'laptop'), 'REASON', 'logout');
+        const key = await logIn('42', 'a phone', 'ADDRESS', '192.0.2.7');
+        await redis.call('SESSION.CHECK', key, '42', 'ADDRESS', '198.51.100.9');
+        const both = /198\.51\.100\.9.*192\.0\.2\.7/;
+        await until('the second address is listed', async () => both.test((await run('addresses')).stdout), 30_000);
+
+        await logIn(user, 'tablet');
+        const devices = new URL(`v1/devices?user=${user}`, await node.httpOrigin());
+        const headers = { authorization: `Bearer ${token}` };
+        const { items } = (await (await fetch(devices, { headers })).json()) as { items: { name: string }[] };
+        await fetch(`${devices}&device=${items[0]?.name}&reason=lost`, { method: 'DELETE', headers });
+        const rows = (await run('operators')).stdout.split('\n').filter((row) => row.includes(`\t${user}\t`));
+        assert.deepEqual(
+          rows.map((row) => row.split('\t').slice(2, 6)),
+          [['revoked-one', `alice${db}`, 'lost', 'tablet']],
+        );
       });
 
       it('close the WebSockets of login records and of session keys', async () => {

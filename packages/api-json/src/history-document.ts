@@ -1,8 +1,8 @@
 import { formatTime } from '@holdfast/base';
-import type { HistoryItem, UserHistory } from '@holdfast/protocol';
+import type { HistoryItem, RecentHistory, UserHistory } from '@holdfast/protocol';
 import { describeEnding } from './ending-description.ts';
 
-export function historyDocument(user: string, history: UserHistory, wallOffsetMs: number): object {
+export function historyDocument(user: string | null, history: UserHistory, wallOffsetMs: number): object {
   return {
     user,
     enabled: history.completeSince !== null,
@@ -10,6 +10,11 @@ export function historyDocument(user: string, history: UserHistory, wallOffsetMs
     items: history.items.map((item) => historyItemDocument(item, wallOffsetMs)),
     cursor: history.cursor,
   };
+}
+
+/** @param user undefined for the history of all users */
+export function historySinceDocument(user: string | undefined, history: RecentHistory, wallOffsetMs: number): object {
+  return { ...historyDocument(user ?? null, history, wallOffsetMs), complete: history.isComplete };
 }
 
 function historyItemDocument(item: HistoryItem, wallOffsetMs: number): object {

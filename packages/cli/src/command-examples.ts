@@ -29,7 +29,7 @@ export const commandExamples: Readonly<Record<string, readonly string[]>> = {
   delete: ['delete s1 s2', 'delete --user ann', 'delete --db 5 --prefix sess: --created-before 2026-11-23T12:00:00Z'],
   list: ['list --user ann', 'list --prefix sess: --min-size 200k'],
   count: ['count', 'count --prefix sess: --idle-for 1h', 'count --db 5 --distinct-users'],
-  history: ['history --user ann', 'history --user 42 --db 5 --prefix shop:'],
+  history: ['history --user ann', 'history --user 42 --db 5 --prefix shop:', 'history --since 7d --not-by shop'],
   watch: ['watch', 'watch --user ann'],
   stats: ['stats --json'],
   cleanup: ['cleanup'],

@@ -44,6 +44,7 @@ export interface SessionClient
     | 'deleteByUser'
     | 'deleteMatching'
     | 'endedSessions'
+    | 'endedSessionsSince'
     | 'encodeValue'
     | 'decodeValue'
     | 'clusterNowMs'

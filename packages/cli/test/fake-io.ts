@@ -131,6 +131,8 @@ export class FakeIo implements Io {
       deleteMatching: async (filter: ListFilter, options?: DeleteManyOptions) => this.#deleteMany(filter, options),
       endedSessions: async (user: string) =>
         (this.respond({ type: 'history', filter: { user }, limit: 50, cursor: null }) as Answers['history']).history,
+      endedSessionsSince: async (since, { limit = 50, cursor = null } = {}) =>
+        (this.respond({ type: 'history-since', filter: {}, since, limit, cursor }) as Answers['history-since']).history,
       watch: (watchOptions: WatchOptions) => {
         this.watches.push(watchOptions);
         const begin = async () => watchOptions.fromRevision ?? 8;

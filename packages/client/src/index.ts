@@ -11,6 +11,7 @@ export {
   isRetryable,
   type ListFilter,
   type ListItem,
+  type RecentHistory,
   RequestError,
   type SaveAnswer,
   type SessionMetadata,
@@ -32,5 +33,6 @@ export type {
 } from './operations/call-options.ts';
 export type { DeleteManyOptions, DeleteMatchingOptions } from './operations/delete-many.ts';
 export type { HistoryOptions } from './operations/history.ts';
+export type { HistorySinceOptions } from './operations/history-since.ts';
 export { Watch, type WatchApi, type WatchEvent, type WatchOptions } from './operations/watch.ts';
 export type { ClientOptions, RequestOptions } from './options.ts';

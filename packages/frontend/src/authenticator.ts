@@ -20,6 +20,8 @@ const RECHECK_MS = 200;
 export type AuthMode = 'remote' | 'always';
 
 export interface Caller {
+  /** Set for a browser that asks its user for a token only after a refusal, which is therefore not reported. */
+  readonly promptsForLogin?: boolean;
   readonly address: string;
   /** The caller connected over loopback, and shows no sign of being a proxy. */
   readonly isLocal: boolean;
@@ -118,7 +120,8 @@ export class Authenticator {
   authenticate(caller: Caller, credentials: readonly Credential[]): Grant | Promise<Grant> {
     const tokenName = credentials.findLast((credential) => credential.tokenName !== null)?.tokenName ?? null;
     const refuse = (problem: string, hint = HINT): never => {
-      this.#options.onRefusal({ address: caller.address, tokenName, problem });
+      const isPrompt = caller.promptsForLogin === true && credentials.length === 0;
+      if (!isPrompt) this.#options.onRefusal({ address: caller.address, tokenName, problem });
       throw new RequestError({ code: 'NOT_AUTHORISED', problem, hint });
     };
     const hasRoot = this.#rootSecrets.length > 0;

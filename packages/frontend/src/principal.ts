@@ -1,7 +1,7 @@
 import type { Scope } from '@holdfast/protocol';
 
 /** `root` holds the cluster's root secret, or is a trusted local caller. The other roles are those of tokens. */
-export type Role = 'root' | 'admin' | 'app' | 'read' | 'monitor';
+export type Role = 'root' | 'admin' | 'app' | 'read' | 'helpdesk' | 'monitor';
 
 /** An authenticated caller. Listeners create one for each connection or HTTP request, and submit it with every request. */
 export interface Principal {

@@ -55,7 +55,10 @@ describe('plain curl', () => {
     assert.deepEqual([...first.items, ...second.items].map(({ id }) => id).sort(), ['a', 'b', 'c']);
     assert.equal((await curl('DELETE /v1/sessions/a')).deleted, 1);
     assert.equal((await curl('POST /v1/delete', '-d', '{"ids":["a","b"]}')).deleted, 1);
+    const [{ name }] = (await curl('GET /v1/devices?user=bob')).items;
     assert.equal((await curl('DELETE /v1/sessions?user=bob')).deleted, 1);
+    assert.equal((await curl(`DELETE /v1/devices?user=bob&device=${name}`)).deleted, 0);
+    assert.equal((await curl('GET /v1/devices/history?user=bob')).items.length, 3);
     assert.equal((await curl('GET /v1/history?user=bob')).items.length, 3);
     assert.equal((await curl('POST /v1/cleanup')).error, undefined);
     assert.equal((await curl('GET /v1/stats')).totalSessions, 0);

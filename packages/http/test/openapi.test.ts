@@ -93,10 +93,14 @@ async function doEverything(api: Any): Promise<void> {
   const { results } = (await api.runTransaction(Object.fromEntries([['then', then]]))).data;
   assert.equal(results.length, 5);
   assert.equal((await api.countSessions({ user: 'bob' })).data.count, 2);
+  assert.equal((await api.listDevices({ user: 'bob' })).data.items.length, 2);
   assert.equal((await api.deleteSession('a')).data.deleted, 1);
   assert.equal((await api.deleteById({ ids: ['b', 'c'] })).data.deleted, 1);
   assert.equal((await api.deleteSessions({ user: 'bob' })).data.deleted, 0);
   assert.equal((await api.getHistory({ user: 'ann' })).data.enabled, true);
+  assert.equal((await api.getHistory({ since: '1h' })).data.items[0].user, 'bob');
+  assert.equal((await api.endDevices({ user: 'bob', device: 'all' })).data.deleted, 0);
+  assert.equal((await api.getDeviceHistory({ user: 'bob' })).data.items.length, 3);
   await api.getStats();
   await api.storeSession('large', 'x'.repeat(300_000));
   assert.ok((await api.getSlowLog({ limit: 1 })).data.entries.length > 0);

@@ -238,6 +238,22 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
     limit: fc.integer({ min: 1, max: 1_000 }),
     cursor: fc.constantFrom(null, '12.0'),
   }),
+  fc.record({
+    type: fc.constant('history-since' as const),
+    filter: fc.record(
+      {
+        user: fc.constant('zoë'),
+        keyPrefix: id,
+        db: fc.nat(15),
+        by: fc.constant(['a']),
+        notBy: fc.constant(['b', 'c']),
+      },
+      { requiredKeys: [] },
+    ),
+    since: count,
+    limit: fc.integer({ min: 1, max: 1_000 }),
+    cursor: fc.constantFrom(null, '12.0'),
+  }),
   fc.record({ type: fc.constant('drain' as const), nodeId: count, forMs: count }),
   fc.record({ type: fc.constant('slowlog' as const), limit: count, token: fc.option(id), reset: fc.boolean() }),
   fc.record({

@@ -152,6 +152,7 @@ describe('bodies', () => {
     },
     drain: { node: 'n1' },
     slowlog: { page: { entries: [], total: 3, missing: ['n2'] } },
+    'history-since': { history: { completeSince: 5, isComplete: true, items: [], cursor: null } },
     history: { history: { completeSince: 5, items: [], cursor: null } },
     'backup-report': {},
     'deletion-report': {},

@@ -11,6 +11,8 @@ import {
   operationCodes,
   saveCommand,
   sinceVersion,
+  verifierOf,
+  versionNeededBy,
 } from '@holdfast/protocol';
 import { skip } from '../../../test-kit/src/skip.ts';
 import { proxyWrites } from '../../protocol/src/operations/proxy/writes.ts';
@@ -105,6 +107,15 @@ describe('the state machine of the previous release', function () {
     assert.deepEqual({ ...operationCodes, ...release.operationCodes }, operationCodes);
     for (const { type } of loggedWrites)
       assert.ok(type in release.operationCodes, `${type} is new, so its since must be above ${PREVIOUS_VERSION}`);
+  });
+
+  it("refuses an entry that creates a helpdesk's token with the same failure, which a node does not propose", async () => {
+    const rights = { name: 'alice', role: 'helpdesk', prefix: 'shop:', db: null, validMs: null } as const;
+    const command: Command = { type: 'create-token', ...rights, ...verifierOf(new Uint8Array(32)) };
+    const node = await openAtVersion(PREVIOUS_VERSION);
+    assert.equal(node.apply(1, command).ok, false);
+    await replay(node.log.entries);
+    assert.equal(versionNeededBy(operationCodes[command.type], encodeCommandBody(command)), sinceVersion.helpdeskRole);
   });
 
   it('refuses entries that name a stream with the same failures, which a node does not propose', async () => {

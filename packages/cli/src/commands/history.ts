@@ -1,36 +1,59 @@
 /** `history --user NAME`: shows when and why a user's sessions ended. */
-import { describeEnding, historyDocument } from '@holdfast/api-json';
+import { describeEnding, historyDocument, parseFilterTime } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
 import { DATABASES_MAX, type HistoryItem, limits, type UserHistory } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
+import { clusterCommand, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 import { type Cell, type Output, text } from '../output.ts';
 import { integerOption, usageError } from '../parse.ts';
+import { listSince, type SinceOptions } from './history-since.ts';
 
-interface HistoryOptions extends ClusterOptions {
-  readonly user?: string;
-  readonly db?: number;
-  readonly prefix?: string;
+interface HistoryOptions extends Omit<SinceOptions, 'since'>, Partial<Pick<SinceOptions, 'since'>> {
   readonly limit: number;
-  readonly cursor?: string;
 }
+
+const tokenNames = (value: string, earlier: readonly string[] = []): string[] => [...earlier, ...value.split(',')];
 
 export function historyCommand(io: Io): Command {
   return clusterCommand(io, 'history')
     .description(
       "Prints when and why a user's sessions ended, newest first, and since when that history is complete. " +
-        'It shows no session IDs or data.',
+        'With --since, it lists those of all users. It shows no session IDs or data.',
     )
-    .option('--user <name>', 'the user (required)')
+    .option('--user <name>', 'the user (required without --since)')
+    .option(
+      '--since <time>',
+      'all sessions that ended since this time (2026-11-23T06:20:00Z, or 7d for a week ago)',
+      (value) => parseFilterTime(value, 'createdAfter', '--since', false),
+    )
+    .option(
+      '--by <tokens>',
+      'with --since: only those that these tokens ended (names, separated by commas)',
+      tokenNames,
+    )
+    .option('--not-by <tokens>', 'with --since: omit expiries, evictions and those that these tokens ended', tokenNames)
     .option('--db <n>', 'only this Redis database (default: all)', integerOption('--db', 0, DATABASES_MAX - 1))
     .option('--prefix <prefix>', 'only keys with this prefix')
-    .option('--limit <n>', 'number of sessions', integerOption('--limit', 1, limits.listLimitMax), 50)
+    .option(
+      '--limit <n>',
+      'number of sessions; with --since, all unless this is given',
+      integerOption('--limit', 1, limits.listLimitMax),
+      50,
+    )
     .option('--cursor <cursor>', 'continue with the sessions that ended earlier')
-    .action(async (options: HistoryOptions) => {
-      const { user, db, prefix, limit, cursor } = options;
-      if (user === undefined) throw usageError('history requires a user', 'specify one, as in history --user ann');
+    .action(async (options: HistoryOptions, command: Command) => {
+      const { user, db, prefix, limit, cursor, since, by, notBy } = options;
+      const hasLimit = command.getOptionValueSource('limit') !== 'default';
+      if (since !== undefined) return listSince(io, { ...options, since, limit: hasLimit ? limit : undefined });
+      if (by !== undefined || notBy !== undefined)
+        throw usageError('--by and --not-by require --since', 'add a time, as in history --since 7d --by alice');
+      if (user === undefined)
+        throw usageError(
+          'history requires a user',
+          'specify one, as in history --user ann, or list all users with --since 7d',
+        );
       await withClient(io, options, async (client, output) => {
         const history = await client.endedSessions(user, { db, prefix, limit, cursor });
         if (output.json) output.document(historyDocument(user, history, output.wallOffsetMs));

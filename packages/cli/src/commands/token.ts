@@ -40,10 +40,11 @@ interface CreateOptions extends ClusterOptions, QuotaOptions {
 
 const ROLES_HELP = `
 Roles:
-  monitor  health and dashboard, without ids or values
-  read     also reads sessions and keys
-  app      also writes them
-  admin    also tokens, backups and cluster operations; cannot admit members`;
+  monitor   health and dashboard, without ids or values
+  helpdesk  also lists and ends a user's devices, without ids or values
+  read      like monitor, and reads sessions and keys
+  app       also writes them
+  admin     also tokens, backups and cluster operations; cannot admit members`;
 
 export function tokenCommand(io: Io): Command {
   const create = clusterCommand(io, 'create')

@@ -18,6 +18,7 @@ import {
   problemOf,
   REQUEST_HEAD_BYTES,
   RequestError,
+  refuseHelpdeskRole,
   refuseLimitPrefix,
   timeouts,
   tooLarge,
@@ -136,6 +137,7 @@ export class Connection {
           stallNotices: true,
           adviceNotices: true,
           eventDetails: true,
+          helpdeskRole: true,
           wallMs: environment.wallMs(),
         },
         signal,
@@ -230,7 +232,11 @@ export class Connection {
   /** Why this node's release cannot read a write; undefined if it can. */
   refusalOf({ operationCode, body }: OpenRequest): Failure | undefined {
     if (body.length > this.commandBytesMax) return tooLarge('the command', body.length, this.commandBytesMax).failure;
-    return this.welcome.extensions?.limitPrefixes === true ? undefined : refuseLimitPrefix(operationCode, body);
+    const { limitPrefixes, helpdeskRole } = this.welcome.extensions ?? {};
+    return (
+      (limitPrefixes === true ? undefined : refuseLimitPrefix(operationCode, body)) ??
+      (helpdeskRole === true ? undefined : refuseHelpdeskRole(operationCode, body))
+    );
   }
 
   /** Sends requests in as few frames as their size allows. Writes must already have request IDs. */

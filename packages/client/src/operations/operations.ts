@@ -15,6 +15,7 @@ import {
   type ListItem,
   type Operation,
   patchCommand,
+  type RecentHistory,
   type Request,
   type SaveAnswer,
   type Session,
@@ -48,6 +49,7 @@ import {
   deleteMatching,
 } from './delete-many.ts';
 import { failWithoutHistory, type HistoryOptions, historyQuery } from './history.ts';
+import { failWithoutHistorySince, type HistorySinceOptions, historySinceQuery } from './history-since.ts';
 import { Watch, type WatchOptions, type WatchPorts } from './watch.ts';
 
 /**
@@ -294,6 +296,16 @@ export abstract class Operations {
   async endedSessions(user: string, options: HistoryOptions = {}): Promise<UserHistory> {
     const { history } = await this.execute<'history'>(historyQuery(user, options), options).catch(failWithoutHistory);
     return { ...history, items: history.items.map((item) => completeHistoryItem(item, user)) };
+  }
+
+  /**
+   * Returns one page of all users' sessions that ended at or after `since`, a time as in a session's metadata. Repeat with
+   * the returned cursor until it is null, because a page can be empty although others follow.
+   * @throws {RequestError} NOT_SUPPORTED from a node of release 0.10.0 or earlier
+   */
+  async endedSessionsSince(since: number, options: HistorySinceOptions = {}): Promise<RecentHistory> {
+    const query = historySinceQuery(since, options);
+    return (await this.execute<'history-since'>(query, options).catch(failWithoutHistorySince)).history;
   }
 
   stats(options: RequestOptions = {}): Promise<Answers['stats']> {

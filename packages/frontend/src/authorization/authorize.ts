@@ -1,6 +1,7 @@
 /** Checks a request against a principal's role and scope, using the operation's declared `access` and `keys`. */
 import {
   type AccessLevel,
+  type Answers,
   type AnyDefinition,
   type ClusterStatus,
   type EventFilter,
@@ -62,8 +63,12 @@ function isStaleReadById(request: Request): boolean {
   return (request.type === 'get' || request.type === 'meta' || request.type === 'read-members') && request.stale;
 }
 
-/** Hides the session counts in a `status` response from a scoped token. */
-export function redact({ scope }: Principal, operation: Operation, response: object): object {
+/** Hides the session counts in `status` from a scoped token, and the beginnings of IDs in the slow log from a helpdesk. */
+export function redact({ role, scope }: Principal, operation: Operation, response: object): object {
+  if (role === 'helpdesk' && operation === 'slowlog') {
+    const { page } = response as Answers['slowlog'];
+    return { page: { ...page, entries: page.entries.map((entry) => ({ ...entry, key: null })) } };
+  }
   if (scope === undefined || operation !== 'status') return response;
   const status = response as ClusterStatus;
   return { ...status, nodes: status.nodes.map((node) => ({ ...node, sessions: null })) };

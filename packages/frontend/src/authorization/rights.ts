@@ -5,6 +5,8 @@ import type { Principal, Role } from '../principal.ts';
 const levels: Readonly<Record<AccessLevel, number>> = { monitor: 0, read: 1, write: 2, admin: 3 };
 const granted: Readonly<Record<Role, number>> = {
   monitor: levels.monitor,
+  // The HTTP routes for a user's devices act on its behalf, and grant the rest.
+  helpdesk: levels.monitor,
   read: levels.read,
   app: levels.write,
   admin: levels.admin,

@@ -44,7 +44,7 @@ interface NativeRequestPorts extends SubmissionPorts {
 /** A native client numbers and retries its writes itself. */
 export interface NativeClient extends Pick<RequestIdentity, 'clientId' | 'createdMs'> {
   readonly principal: Principal;
-  readonly extensions?: { readonly proxy?: unknown; readonly eventDetails?: unknown };
+  readonly extensions?: { readonly proxy?: unknown; readonly eventDetails?: unknown; readonly helpdeskRole?: unknown };
 }
 
 const paused: Failure = { code: 'NOT_READY', problem: 'this node was paused for longer than the timeout of the write' };
@@ -79,6 +79,7 @@ export class NativeRequest {
     this.#target = target;
     this.#submission = new Submission(ports, client.principal, wire.operationCode, target).native(wire.body);
     this.#submission.isProxied = client.extensions?.proxy !== undefined;
+    this.#submission.knowsHelpdeskRole = client.extensions?.helpdeskRole === true;
     this.#timeoutMs = Math.min(Math.max(wire.timeoutMs, 1), limits.timeoutMsMax);
   }
 

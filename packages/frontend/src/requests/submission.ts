@@ -17,6 +17,7 @@ import {
   skippedWrite,
   type ViewQuery,
   type WriteSender,
+  withoutHelpdeskRole,
 } from '@holdfast/protocol';
 import { redact } from '../authorization/authorize.ts';
 import type { Principal } from '../principal.ts';
@@ -49,6 +50,8 @@ export class Submission implements ReplyTarget, MeteredRequest {
   /** How many of a batch's `commands` are reads, which the metrics count as `get`. */
   reads = 0;
   isProxied = false;
+  /** False for a native client that would fail to decode this role in a response. */
+  knowsHelpdeskRole = true;
   caller: Principal | undefined;
   start: Mark | undefined;
   receivedBytes = 0;
@@ -129,7 +132,8 @@ export class Submission implements ReplyTarget, MeteredRequest {
     if (this.start !== undefined) this.sentBytes = dataBytes(operation, response);
     if (this.deletion !== undefined) this.#ports.audit.deletion(this.principal, this.deletion, countsIn(response));
     this.#end(this.failureIn?.(response));
-    this.#target.reply(number, operation, redact(this.principal, operation, response));
+    const visible = redact(this.principal, operation, response);
+    this.#target.reply(number, operation, this.knowsHelpdeskRole ? visible : withoutHelpdeskRole(operation, visible));
   }
 
   /** Counts a write that a policy has skipped as a success. */

@@ -21,6 +21,8 @@ export interface Operation<P extends Parameters = Parameters, B = unknown> {
   readonly isRepeatable?: boolean;
   /** Whether the operation accepts a reason for the history and the events. Default false. */
   readonly takesReason?: boolean;
+  /** Whether a token with the role `helpdesk` may call the operation, although it writes. Default false. */
+  readonly isForHelpdesk?: boolean;
   /** The response schema for each media type. */
   readonly responses: Readonly<Record<string, SchemaName | 'Bytes'>>;
   readonly run: (call: Call<P, B>) => Promise<HttpResponse>;

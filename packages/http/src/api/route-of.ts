@@ -53,7 +53,8 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
       const { requester } = request;
       // Authorize before the body is read. A deletion whose filter matches nothing submits no write, so without this
       // check it would skip authorization.
-      if (method !== 'GET') requester.require('write', operation.name);
+      const isExempt = operation.isForHelpdesk === true && requester.principal.role === 'helpdesk';
+      if (method !== 'GET' && !isExempt) requester.require('write', operation.name);
       const call = {
         requester,
         id: isOfOne ? idOf(request.parts.id, id as string | undefined) : '',

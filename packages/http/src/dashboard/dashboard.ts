@@ -1,10 +1,16 @@
 import { createHash } from 'node:crypto';
+import type { Principal } from '@holdfast/frontend';
 import { script, style } from '#page';
 import type { HttpResponse } from '../exchange/http-response.ts';
 import type { Route } from '../exchange/route.ts';
 
-/** Script and style are inlined, so that a load balancer cannot mix assets from nodes of different versions. */
-const HTML = `<!doctype html>
+/**
+ * Script and style are inlined, so that a load balancer cannot mix assets from nodes of different versions. The page
+ * names the caller's rights, so that its script sends no request that would be refused and audited.
+ */
+function htmlFor(principal?: Principal): string {
+  const rights = principal ? ` data-role="${principal.role}"${principal.scope ? ' data-scoped' : ''}` : '';
+  return `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
@@ -13,7 +19,7 @@ const HTML = `<!doctype html>
 <link rel="icon" href="data:,">
 <style>${style}</style>
 </head>
-<body>
+<body${rights}>
 <div id="page"></div>
 <div id="hint" role="tooltip" hidden></div>
 <div id="notice" role="status"></div>
@@ -22,6 +28,7 @@ const HTML = `<!doctype html>
 </body>
 </html>
 `;
+}
 
 /** The Content Security Policy: run only this script, connect only to this node, and never parse strings as markup. */
 const POLICY = [
@@ -52,8 +59,9 @@ export const dashboard: Route = {
   method: 'GET',
   path: '/',
   access: 'members',
-  unverifiedResponse: { status: 503, headers: { ...headers, 'retry-after': '1' }, body: HTML },
-  handle: (): HttpResponse => ({ status: 200, headers, body: HTML }),
+  unverifiedResponse: { status: 503, headers: { ...headers, 'retry-after': '1' }, body: htmlFor() },
+  promptsForLogin: true,
+  handle: ({ requester }): HttpResponse => ({ status: 200, headers, body: htmlFor(requester.principal) }),
 };
 
 function hashOf(source: string): string {

@@ -67,6 +67,7 @@ function isOf(origin: string, host: string, isEncrypted: boolean): boolean {
 export async function admit(
   { headers, socket }: IncomingMessage,
   { authenticator, isEncrypted, checkCertificate }: AccessPolicy,
+  promptsForLogin = false,
 ): Promise<Grant> {
   const [remoteAddress, remotePort] = [withoutIPv4Mapping(socket.remoteAddress), socket.remotePort ?? 0];
   const isOnLoopback = isLoopback(remoteAddress);
@@ -75,7 +76,11 @@ export async function admit(
   }
   const problem = checkCertificate?.(socket);
   if (problem !== undefined) throw forbidden(problem, 'connect with a certificate from a CA in --http-client-ca');
-  const caller = { address: joinHostPort(remoteAddress, remotePort), isLocal: isOnLoopback && !isForwarded(headers) };
+  const caller = {
+    address: joinHostPort(remoteAddress, remotePort),
+    isLocal: isOnLoopback && !isForwarded(headers),
+    promptsForLogin,
+  };
   const given = tokenIn(headers.authorization);
   try {
     return await authenticator.authenticate(caller, given === undefined ? [] : [passwordCredential(given)]);

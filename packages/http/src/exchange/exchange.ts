@@ -78,11 +78,11 @@ async function dispatch(
   const url = request.url ?? '';
   const [path = ''] = url.split('?', 1);
   const found = router.find(method, path);
-  const { access, unverifiedResponse } = 'route' in found ? found.route : {};
+  const { access, unverifiedResponse, promptsForLogin } = 'route' in found ? found.route : {};
   let grant: Grant | undefined;
   try {
     // Authenticate before a 404 or 405 too, so that unauthenticated callers cannot discover routes.
-    if (access !== 'anyone') grant = await admit(request, accessPolicy);
+    if (access !== 'anyone') grant = await admit(request, accessPolicy, promptsForLogin);
   } catch (error) {
     if (unverifiedResponse !== undefined && statusFor(error) === 503) return unverifiedResponse;
     throw error;

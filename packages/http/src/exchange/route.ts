@@ -18,6 +18,8 @@ export interface Route {
   readonly description?: Description;
   /** Replaces the error response while the node cannot verify the caller's token. It must reveal nothing of the cluster. */
   readonly unverifiedResponse?: HttpResponse;
+  /** A browser first asks for this route without a token, and then prompts for one. That is not audited as a refusal. */
+  readonly promptsForLogin?: boolean;
   /** Handles the request. A thrown error becomes an error response. */
   readonly handle: (request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 }

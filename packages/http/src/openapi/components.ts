@@ -2,6 +2,7 @@
 import { collectionKinds, eventTypes } from '@holdfast/protocol';
 import { overview } from '../cluster/overview-schema.ts';
 import { slowLog } from '../cluster/slow-log-schema.ts';
+import { devicesSchema } from '../devices/devices-schema.ts';
 import { statusOf } from '../exchange/http-response.ts';
 import { historySchema } from '../sessions/history-schema.ts';
 import { meaningOf } from './meanings.ts';
@@ -76,6 +77,7 @@ export const schemas = {
     reason: is(orNull(text), 'The text that the holder of that token gave, which nothing verifies'),
     'data?': any,
   }),
+  Devices: devicesSchema,
   History: historySchema,
   Overview: overview,
   SlowLog: slowLog,

@@ -74,6 +74,17 @@ const meanings: ReadonlyMap<string, string> = new Map([
   ['conflictsTotal', 'Cumulative number of conflicting fields written by saves'],
   ['shardDistribution', 'Sessions in each shard'],
   ['backendStats', 'Storage engine statistics for this node'],
+  // The history.
+  ['since', 'Lists the sessions of all users that ended since this time, or within a duration such as `7d`'],
+  ['endedBy', 'With `since`, only the sessions that a token of this name ended; repeatable'],
+  [
+    'notEndedBy',
+    'With `since`, omits expiries, evictions and the sessions that a token of this name ended; repeatable',
+  ],
+  // Devices.
+  ['device', 'The `name` of one row in the list of devices, or `all`'],
+  ['application', 'Only the login records of the application with exactly this prefix, such as `shop:`'],
+  ['sessionId', 'Ends exactly this session, in place of `device`. A helpdesk cannot use it'],
   // Events.
   ['touches', 'Includes touch events'],
   ['from', "Resumes after an event: pass that event's `next` value"],

@@ -16,9 +16,10 @@ const item = object({
 });
 
 export const historySchema = object({
-  user: text,
+  user: is(orNull(text), 'The requested user; null for all users'),
   enabled: is(boolean, 'Whether the node keeps a history'),
   completeSince: is(orNull(time), 'No session that ended at or after this time is missing; null unless `enabled`'),
+  'complete?': is(boolean, 'With `since`, whether the history reaches back to that time'),
   items: is(listOf(item), 'Ended sessions and restores, newest first'),
   cursor: orNull(text),
 });

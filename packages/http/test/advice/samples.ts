@@ -34,7 +34,10 @@ export function samplesAt(revision: number): Readonly<Record<string, readonly Sa
     deleteById: [{ body: { ids: ['@a', '@b'] } }],
     // biome-ignore lint/suspicious/noThenProperty: the API's name for the branch
     runTransaction: [{ body: { then: [increment, { type: 'store', id: '@b', data: grown, ...limited }] } }],
-    getHistory: [{ query: 'user=@ann' }],
+    getHistory: [{ query: 'user=@ann' }, { query: 'since=1h' }],
+    listDevices: [{ query: 'user=@ann' }],
+    endDevices: [{ query: 'user=@ann&device=all' }, { query: 'user=@ann&sessionId=@a' }],
+    getDeviceHistory: [{ query: 'user=@ann' }],
     getStats: [{}],
     cleanUp: [{}],
     watchSessions: [{ query: `prefix=@&fromRevision=${revision}` }],

@@ -24,7 +24,16 @@ function sessionOf(id: string, user: string | null): StubSession {
 
 function endingOf(text: string): object {
   const time = new Date().toISOString();
-  return { endedAt: time, cause: text, description: text, device: text, db: 5, createdAt: time, lastAccessedAt: time };
+  return {
+    endedAt: time,
+    cause: text,
+    description: text,
+    device: text,
+    addresses: [text],
+    db: 5,
+    createdAt: time,
+    lastAccessedAt: time,
+  };
 }
 
 describeInBrowser('the dashboard', function (browser: () => Browser) {

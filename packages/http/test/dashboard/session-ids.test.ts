@@ -50,7 +50,7 @@ describeInBrowser('the dashboard of a real node', (browser) => {
     for (const url of urls)
       assert.match(
         url,
-        /^\/(v1\/(cluster(\/stream)?|events|history|sessions(\/-(\/metadata|\/members)?)?)(\?queryInHeader)?)?$/,
+        /^\/(v1\/(cluster(\/stream)?|events|devices(\/history)?|sessions(\/-(\/metadata|\/members)?)?)(\?queryInHeader)?)?$/,
       );
   });
 });

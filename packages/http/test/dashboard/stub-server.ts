@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
+import { localPrincipal } from '@holdfast/frontend';
 import type { Overview, SlowEntry } from '@holdfast/protocol';
 import { dashboard } from '../../src/dashboard/dashboard.ts';
 import { failed, type HttpResponse, json } from '../../src/exchange/http-response.ts';
@@ -15,6 +16,12 @@ export interface StubSession {
 }
 
 const TOLD_EVERY_MS = 200;
+
+/** Every text of the device is the session's ID. */
+function deviceOf({ id, metadata: { createdAt, lastAccessedAt, expiresAt } }: StubSession): object {
+  const texts = { id, name: id, device: id, application: id, agent: id, address: `${id}.`, addresses: [`${id}:`, id] };
+  return { ...texts, kind: 'device', state: null, count: 1, db: 0, createdAt, lastAccessedAt, expiresAt };
+}
 
 export class StubServer implements AsyncDisposable {
   /** If this is an error, the node responds with it. */
@@ -56,11 +63,11 @@ export class StubServer implements AsyncDisposable {
   }
 
   #respond(method: string, path: string, query: URLSearchParams): HttpResponse | Promise<HttpResponse> {
-    if (path === '/') return dashboard.handle(undefined as never);
+    if (path === '/') return dashboard.handle({ requester: { principal: localPrincipal('') } } as never);
     if (this.overview instanceof Error) return failed(this.overview);
     if (path === '/v1/cluster') return json(this.overview);
     if (path === '/v1/slowlog') return json({ entries: this.slowLog, total: this.slowLog.length, missing: ['n3'] });
-    if (path === '/v1/history')
+    if (path === '/v1/devices/history')
       return json({ completeSince: new Date().toISOString(), items: this.endings, cursor: null });
     const isFiltered = ['id', 'user', 'prefix'].some((name) => query.has(name));
     const chosen = this.sessions.filter(
@@ -70,6 +77,7 @@ export class StubServer implements AsyncDisposable {
       this.sessions = this.sessions.filter((session) => !chosen.includes(session));
       return json({ deleted: chosen.length });
     }
+    if (path === '/v1/devices') return json({ items: chosen.map(deviceOf), complete: true });
     return json(query.has('id') ? chosen[0] : { items: chosen, cursor: null });
   }
 

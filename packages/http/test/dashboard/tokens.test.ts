@@ -50,14 +50,14 @@ describeInBrowser('the dashboard, with an access token', function (browser) {
     await page.getByText('use a token with the role app').waitFor();
   });
 
-  it('shows a token with a scope its sessions, without an alarm, and stops asking for the rest', async () => {
+  it('shows a token with a scope its sessions, without an alarm, and does not ask for the rest', async () => {
     await using page = await logIn(server.address, await createToken('read', 's'));
     await page.getByRole('link', { name: 's1' }).waitFor();
+    const refused: string[] = [];
+    page.on('request', (request) => void (/v1.(cluster|slowlog)/.test(request.url()) && refused.push(request.url())));
     await page.clock.install();
     await page.reload();
     await page.getByText(/Your token has a scope/).waitFor();
-    const refused: string[] = [];
-    page.on('request', (request) => void (/cluster|slowlog/.test(request.url()) && refused.push(request.url())));
     for (const address of ['', 'slowlog', 'backups', 'events', 'sessions']) {
       await page.goto(`http://${server.address}/#/${address}`);
       await page.clock.runFor(5_000);

@@ -129,7 +129,7 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
         await createRecord(user, 'd', 'DEVICE', device, 'LIMIT', '1', 'PREFIX', 'shop:login:d');
       await createKey(user, connections[other]);
       await search({ User: user });
-      await page.getByRole('row', { name: /session limit old phone/ }).waitFor();
+      await page.getByRole('row', { name: /session limit \(by local\) old phone/ }).waitFor();
       await page.getByRole('link', { name: `shop: in database ${db}` }).click();
       await click('Log out all of these');
       await confirm('Log out');

@@ -135,6 +135,7 @@ export class ClientHandshake {
           identifyFrames: true,
           limitPrefixes: true,
           reasons: true,
+          helpdeskRole: true,
           ...(extensions.proxy !== undefined && {
             cancelFrames: true,
             batchedGets: true,

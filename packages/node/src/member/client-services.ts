@@ -6,6 +6,7 @@ import { qualifiedClusterId } from '../recovery/epoch.ts';
 import { EndedSessions } from '../requests/ended-sessions.ts';
 import { Failover } from '../requests/failover.ts';
 import { Forwarding } from '../requests/forwarding.ts';
+import { HistorySince } from '../requests/history-since.ts';
 import { readThrough } from '../requests/readiness.ts';
 import { RequestRouter } from '../requests/request-router.ts';
 import { tokenSourceOf } from '../requests/token-source.ts';
@@ -32,6 +33,7 @@ export class ClientServices {
       nodes: () => view.nodes(),
     });
     const reportBackup = (report: BackupReportQuery) => parts.environment.meters.offsite.record(report, clock.wallMs());
+    const historyPorts = { nodeId: identity.nodeId, replica, queries: network.queries, nodes: () => view.nodes() };
     const router = new RequestRouter({
       replica,
       view,
@@ -39,12 +41,8 @@ export class ClientServices {
       administration,
       overview,
       slowLog,
-      endedSessions: new EndedSessions({
-        nodeId: identity.nodeId,
-        replica,
-        queries: network.queries,
-        nodes: () => view.nodes(),
-      }),
+      endedSessions: new EndedSessions(historyPorts),
+      historySince: new HistorySince(historyPorts),
       reportBackup,
       cacheDatabases: () => cacheDatabases(parts.environment.meters.info.current),
       notReady,

@@ -82,7 +82,10 @@ export class EndedSessions {
  * Turns the ID prefix to which a token's scope has narrowed the filter back into that scope.
  * @throws {RequestError} FORBIDDEN if the filter selects nothing in the scope
  */
-function withScope({ prefix, ...filter }: HistoryQuery['filter']): HistorySearch['filter'] {
+export function withScope<Filter extends Partial<HistoryQuery['filter']>>({
+  prefix,
+  ...filter
+}: Filter): Omit<Filter, 'prefix'> {
   const db = databaseOf(prefix ?? '');
   const scope = prefix === undefined ? filter.scope : { db, prefix: prefix.slice(prefixOf(db).length) };
   if (scope === undefined) return filter;
@@ -94,7 +97,7 @@ function withScope({ prefix, ...filter }: HistoryQuery['filter']): HistorySearch
 }
 
 /** Extends this node's period backwards by those that join it without a gap. Infinite if none has begun. */
-function completeSince(own: LocalHistory, others: readonly LocalHistory[]): number {
+export function completeSince(own: LocalHistory, others: readonly LocalHistory[]): number {
   let { afterRevision } = own;
   let sinceMs = own.sinceMs ?? Number.POSITIVE_INFINITY;
   for (const other of others.toSorted((left, right) => right.revision - left.revision)) {

@@ -24,6 +24,7 @@ import type { ClusterSlowLog } from '../status/cluster-slow-log.ts';
 import type { ClusterView } from '../status/cluster-view.ts';
 import { cachePolicyFailure } from './cache-policies.ts';
 import type { EndedSessions } from './ended-sessions.ts';
+import type { HistorySince } from './history-since.ts';
 
 /** The timeout to report when a Raft proposal made for an administrative query has an unknown outcome. */
 const COMMAND_TIMEOUT_MS = 5_000;
@@ -37,6 +38,7 @@ export interface RequestRouterPorts {
   readonly overview: () => Overview;
   readonly slowLog: ClusterSlowLog;
   readonly endedSessions: EndedSessions;
+  readonly historySince: HistorySince;
   readonly reportBackup: (report: BackupReportQuery) => Promise<void>;
   readonly cacheDatabases: () => readonly number[];
   /** Why this node refuses requests; undefined if it accepts them. */
@@ -115,6 +117,7 @@ export class RequestRouter implements RequestSink {
     const failure = replica.notReady;
     if (failure !== undefined) throw new RequestError(failure);
     if (query.type === 'history') return { history: await this.#ports.endedSessions.read(query, timeoutMs) };
+    if (query.type === 'history-since') return { history: await this.#ports.historySince.read(query, timeoutMs) };
     return query.type === 'check' ? check.run() : administration.run(query);
   }
 }

@@ -121,6 +121,8 @@ export const queries = {
   slowlog: query(1_000, members({ limit: integer, token: parts.textOrNull, reset: boolean }), members({ json: text })),
   /** Searches the peer's own history of ended sessions. */
   history: query(1_000, members({ json: text }), members({ json: text })),
+  /** Examines a bounded part of the peer's own history, for all users. */
+  'history-scan': query(2_000, members({ json: text }), members({ json: text })),
   /** One batch of the peer's own history of ended sessions, for a gap in the sender's. */
   'history-pages': query(5_000, copyRequest, members({ batch: orNull(nested(copyBatch)) })),
   /** A join, forwarded to the leader. */

@@ -15,6 +15,7 @@ import { cleanup } from './cluster/cleanup.ts';
 import { deletionReport } from './cluster/deletion-report.ts';
 import { drain } from './cluster/drain.ts';
 import { history } from './cluster/history.ts';
+import { historySince } from './cluster/history-since.ts';
 import { keys } from './cluster/keys.ts';
 import { members } from './cluster/members.ts';
 import { promoteMember, removeMember, replaceMember, stepDown } from './cluster/membership.ts';
@@ -125,6 +126,7 @@ export const clusterQueries = [
   slowlog,
   backupReport,
   history,
+  historySince,
   deletionReport,
 ] as const;
 

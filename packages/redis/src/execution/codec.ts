@@ -248,7 +248,7 @@ function respOf(reply: Reply, version: ProtocolVersion): Uint8Array {
 
 function readPrincipal(from: Fields): Principal {
   const name = from.text('name');
-  const role = from.choice('role', ['root', 'admin', 'app', 'read', 'monitor']);
+  const role = from.choice('role', ['root', 'admin', 'app', 'read', 'helpdesk', 'monitor']);
   const address = from.text('address');
   const scope = from.listOrNull('scope');
   return {

@@ -188,7 +188,9 @@ export class ProxyService implements ProxyHandler {
   }
 
   #status(principal: Principal, timeoutMs: number): Promise<Answers['redis-status']> {
-    const { name, role, scope = null } = principal;
+    const { name, scope = null } = principal;
+    // Over the Redis protocol, these two roles have the same rights.
+    const role = principal.role === 'helpdesk' ? 'monitor' : principal.role;
     return this.#view(principal, timeoutMs, 0, ({ nowMs, wallOffsetMs }) => {
       const { version, index, replicas } = this.#requests.state.committed();
       const wallTimeMs = Math.floor(nowMs + wallOffsetMs);

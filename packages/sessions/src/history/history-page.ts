@@ -133,17 +133,17 @@ export class HistoryPage {
   }
 }
 
-/** The endings in a page's contents that concern this user, oldest first. */
-export function endingsOf(contents: Uint8Array, user: string): Ending[] {
+/** The endings in a page's contents that concern this user, or all without one, oldest first. */
+export function endingsOf(contents: Uint8Array, user: string | undefined): Ending[] {
   const view = viewOf(contents);
-  const userHash = hashId(user) | 0;
+  const userHash = user === undefined ? undefined : hashId(user) | 0;
   const endings: Ending[] = [];
   for (let at = 0; at < contents.length; at += HEAD_BYTES + view.getUint16(at)) {
     const hash = view.getInt32(at + 2);
-    if (hash !== userHash && hash !== EVERY_USER) continue;
+    if (userHash !== undefined && hash !== userHash && hash !== EVERY_USER) continue;
     reader.open(contents, at + HEAD_BYTES);
     const ending = readEnding(reader, at + HEAD_BYTES + view.getUint16(at));
-    if (ending.user === user || ending.user === null) endings.push(ending);
+    if (user === undefined || ending.user === user || ending.user === null) endings.push(ending);
   }
   return endings;
 }

@@ -16,8 +16,8 @@ const sliceBytes = new Threshold('sessions.historySliceBytes', 16 * 1_048_576, [
 /** Decoding an ending costs about as much as skipping this many bytes. */
 const DECODE_BYTES = 4_096;
 
-export interface HistorySearch {
-  readonly filter: Narrowed<HistoryFilter>;
+export interface HistorySearch<Filter = HistoryFilter> {
+  readonly filter: Narrowed<Filter>;
   /** Selects only the endings before this position. */
   readonly before: EventCursor | null;
   /** Selects only the sessions that ended at or after this log time. */
@@ -52,7 +52,11 @@ export async function searchPages(
   return items;
 }
 
-function matches({ filter, before, endedAtMin }: HistorySearch, ending: Ending): boolean {
+/** Checks every condition but the user. */
+export function matches(
+  { filter, before, endedAtMin }: HistorySearch<Partial<HistoryFilter>>,
+  ending: Ending,
+): boolean {
   if (ending.endedAt < endedAtMin || (before !== null && !isBefore(ending, before))) return false;
   if (ending.user === null) return true;
   const { keyPrefix = '', db, scope } = filter;
@@ -61,7 +65,7 @@ function matches({ filter, before, endedAtMin }: HistorySearch, ending: Ending):
   return keyPrefix === '' || isInScope({ prefix: keyPrefix, db: databaseOf(id) }, id);
 }
 
-function itemOf({ id, details, ...ending }: Ending): FoundItem {
+export function itemOf({ id, details, ...ending }: Ending): FoundItem {
   const db = databaseOf(id);
   const isKnown = ending.user !== null && !Number.isNaN(db);
   const { by = null, reason = null, addresses = [] } = details ?? {};

@@ -13,6 +13,7 @@ import { historyHeadKey, historyKey } from '../engine/keys.ts';
 import type { MachineState } from '../machine-state.ts';
 import { batchOf, type CopyBatch, type CopyRequest, firstRequest, missingPages, nextRequest } from './history-copy.ts';
 import { type Ending, HistoryPage } from './history-page.ts';
+import { type HistoryScan, type ScanResult, scanPages } from './history-scan.ts';
 import { type FoundItem, type HistorySearch, searchPages } from './history-search.ts';
 import { type Period, Periods } from './periods.ts';
 import { type HistoryLimits, headRow, isEnabledBy, PAGE_OVERHEAD_BYTES, type StoredHistory } from './stored-history.ts';
@@ -26,6 +27,8 @@ const off: HistoryLimits = { retentionMs: 0, sizeBytesMax: 0 };
 export interface LocalHistory extends Period {
   readonly items: readonly FoundItem[];
 }
+
+export interface LocalScan extends Period, ScanResult {}
 
 /**
  * The ended sessions that had a user, bounded by size and age. Like the event log, it is written during apply, saved
@@ -152,9 +155,12 @@ export class SessionHistory {
 
   /** Searches the history as it is at the call. */
   async read(search: HistorySearch): Promise<LocalHistory> {
-    const { revision } = this.#state;
-    const newest = this.periods().at(-1) ?? { afterRevision: revision, revision, sinceMs: null };
-    return { ...newest, items: await searchPages(this.#pages, search, this.#yieldTurn) };
+    return { ...this.#newestPeriod(), items: await searchPages(this.#pages, search, this.#yieldTurn) };
+  }
+
+  /** Examines a bounded part of the history, for all users. */
+  scan(scan: HistoryScan): LocalScan {
+    return { ...this.#newestPeriod(), ...scanPages(this.#pages, scan) };
   }
 
   /** The writes that persist all changes since the last call. Later changes do not affect them. */
@@ -202,6 +208,11 @@ export class SessionHistory {
       }
     }
     return batches;
+  }
+
+  #newestPeriod(): Period {
+    const { revision } = this.#state;
+    return this.periods().at(-1) ?? { afterRevision: revision, revision, sinceMs: null };
   }
 
   #addCopy(batch: CopyBatch): void {

@@ -1,5 +1,12 @@
 /** Tokens and a quota, which are written once the cluster has formed and must outlast every later phase of a run. */
-import { formatToken, type Request, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
+import {
+  type CreateTokenCommand,
+  formatToken,
+  type Request,
+  sinceVersion,
+  TOKEN_SECRET_BYTES,
+  verifierOf,
+} from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Violation } from '../invariants/violation.ts';
 import { matches, show } from '../model/compare.ts';
@@ -12,7 +19,7 @@ export const keptToken: string = formatToken('kept', new Uint8Array(TOKEN_SECRET
 const quota = { ...lastingScope, sessionsMax: 7, sizeBytesMax: 70_000, evictAfterMs: 700 };
 
 /**
- * Creates two tokens, revokes one, and sets a quota. Returns a function that checks them at the end of the run, or
+ * Creates three tokens, revokes one, and sets a quota. Returns a function that checks them at the end of the run, or
  * undefined if a write fails.
  */
 export async function writeAdminState(world: World, cluster: Cluster): Promise<(() => Promise<void>) | undefined> {
@@ -24,7 +31,7 @@ export async function writeAdminState(world: World, cluster: Cluster): Promise<(
     );
     return (await client.call(request, undefined, requestId).finally(() => client.close())).ok;
   };
-  const creation = (name: string, token = formatToken(name, random.bytes(TOKEN_SECRET_BYTES))): Request => {
+  const creation = (name: string, token = formatToken(name, random.bytes(TOKEN_SECRET_BYTES))): CreateTokenCommand => {
     const verifier = verifierOf(Buffer.from(token));
     return { type: 'create-token', name, role: 'read', ...lastingScope, validMs: null, ...verifier };
   };
@@ -36,11 +43,19 @@ export async function writeAdminState(world: World, cluster: Cluster): Promise<(
     send({ type: 'set-quota', ...quota }),
   ]);
   if (written.includes(false) || !(await send({ type: 'revoke-token', name: 'revoked' }))) return undefined;
+  // Only a cluster that has switched to its version accepts this role.
+  const hasHelpdesk = await send({ ...creation('helpdesk'), role: 'helpdesk' });
   return async () => {
     // Replay the creation under its old request ID. That must not bring the revoked token back.
     await send(revoked, requestId);
     for (const { machine, node } of cluster.running) {
-      const { tokens, quotas } = node.replica.machine;
+      const { tokens, quotas, version } = node.replica.machine;
+      const role = tokens.get('helpdesk')?.role;
+      if (role === undefined ? hasHelpdesk : role !== 'helpdesk' || version < sinceVersion.helpdeskRole)
+        throw new Violation(
+          'tokens and quotas last',
+          `${machine.who} at version ${version} has the helpdesk as ${role}`,
+        );
       const actual = {
         kept: tokens.get('kept') ?? null,
         revoked: tokens.get('revoked') ?? null,

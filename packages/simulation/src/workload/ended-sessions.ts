@@ -1,6 +1,6 @@
 /** Reads the history of ended sessions through every node, and compares it with the model. */
 import { Requester, rootPrincipal } from '@holdfast/frontend';
-import { type HistoryItem, isRequestError, isRetryable } from '@holdfast/protocol';
+import { type HistoryItem, isRequestError, isRetryable, type UserHistory } from '@holdfast/protocol';
 import type { SessionHistory } from '@holdfast/sessions';
 import type { Machine } from '../cluster/machine.ts';
 import { checkOwnHistories, haveFilledGaps } from '../invariants/session-history.ts';
@@ -23,11 +23,12 @@ export async function checkEndedSessions(world: World, machines: readonly Machin
   const required = model.endings.all();
   const users = [...new Set(required.flatMap(({ user }) => user ?? []))].slice(-USERS_MAX);
   for (const machine of machines) {
-    for (const user of users) {
-      const isOfUser = (ending: Ending): boolean => ending.user === user || ending.user === null;
+    // Without a user, the history of all users is read.
+    for (const user of [...users, undefined]) {
+      const isOfUser = (ending: Ending): boolean => user === undefined || ending.user === user || ending.user === null;
       const wanted = required.filter(isOfUser);
       const { items, completeSince } = await readAll(world, machine, user, Math.ceil((wanted.length + 1) / PAGES));
-      const where = `the history of ${show(user)} on ${machine.name}, complete since ${completeSince},`;
+      const where = `the history of ${show(user ?? 'all users')} on ${machine.name}, complete since ${completeSince},`;
       const extra = firstSurplus(items.filter(model.endings.isCertain), model.endings.all().filter(isOfUser));
       if (extra !== undefined) throw new Violation('the history is true', `${where} has ${extra} too often`);
       const due = wanted.filter((ending) => ending.endedAt >= completeSince && model.endings.isCertain(ending));
@@ -49,14 +50,17 @@ function historiesOf(machines: readonly Machine[]): Map<string, SessionHistory> 
   return new Map(members.map(({ name, node }) => [name, node.replica.machine.history]));
 }
 
-async function readAll({ scheduler }: World, machine: Machine, user: string, limit: number) {
+async function readAll({ scheduler }: World, machine: Machine, user: string | undefined, limit: number) {
   const items: HistoryItem[] = [];
   let completeSince = 0;
   for (let cursor: string | null | undefined; cursor !== null; ) {
     // A member that was removed may stop at any time.
     if (machine.node === undefined) return { items, completeSince: Number.POSITIVE_INFINITY };
     const requester = new Requester(machine.node.requests, rootPrincipal('history'));
-    const page = await requester.endedSessions(user, { limit: Math.min(limit, 10_000), cursor }).catch((error) => {
+    const options = { limit: Math.min(limit, 10_000), cursor };
+    const read: Promise<UserHistory> =
+      user === undefined ? requester.endedSessionsSince(0, options) : requester.endedSessions(user, options);
+    const page = await read.catch((error) => {
       if (!isRequestError(error) || !isRetryable(error.failure)) throw error;
     });
     if (page === undefined) {

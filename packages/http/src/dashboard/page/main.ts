@@ -1,5 +1,6 @@
 /** The dashboard, in the browser. */
 import { ClusterFeed } from './feeds/cluster-feed.ts';
+import { isHelpdesk } from './feeds/rights.ts';
 import { moveByArrows } from './markup/arrows.ts';
 import { duration } from './markup/format.ts';
 import { showHints } from './markup/hints.ts';
@@ -9,6 +10,7 @@ import { type Child, vnode } from './markup/vnode.ts';
 import { type Address, readAddress } from './pages/address.ts';
 import { backupsPage } from './pages/backups.ts';
 import { eventsPage } from './pages/events.ts';
+import { findUserPage } from './pages/find-user.ts';
 import { incompleteLinkPage } from './pages/incomplete-link.ts';
 import { overviewPage } from './pages/overview.ts';
 import type { Page } from './pages/page.ts';
@@ -27,21 +29,23 @@ const links = [
   ['events', 'Events'],
 ] as const;
 
-/** The pages that a token with a scope may see. */
-const scopedPages: readonly string[] = ['sessions', 'events'];
+/** The pages that a helpdesk, or another token with a scope, may see. */
+const limitedPages: readonly string[] = isHelpdesk ? ['sessions'] : ['sessions', 'events'];
 const SCOPE_NOTE = 'Your token has a scope, so you see only the sessions within it, and not the cluster’s health.';
 
 const feed = new ClusterFeed();
-let address = readAddress();
+let address = allowedAddress();
 let page = pageOf(address);
 
 function pageOf({ name, id, query, isIncomplete }: Address): Page {
   if (isIncomplete) return incompleteLinkPage;
-  if (id !== undefined) return sessionPage(id);
+  if (id !== undefined) return isHelpdesk ? findUserPage(query) : sessionPage(id);
   if (name === 'sessions') {
-    const { user, db, prefix, ...others } = Object.fromEntries(query);
-    const isOfUser = user !== undefined && Object.keys(others).length === 0;
-    return isOfUser ? userPage({ user, ...(db && { db }), ...(prefix && { prefix }) }) : sessionsPage(query);
+    const { user, db, application, prefix, ...others } = Object.fromEntries(query);
+    // A helpdesk may not search by prefix, and a page without that condition would log out more than its link meant.
+    const isOfUser = user !== undefined && Object.keys(others).length === 0 && !(isHelpdesk && prefix);
+    if (!isOfUser) return isHelpdesk ? findUserPage(query) : sessionsPage(query);
+    return userPage({ user, ...(db && { db }), ...(application && { application }), ...(prefix && { prefix }) });
   }
   if (name === 'slowlog') return slowLogPage(query);
   if (name === 'backups') return backupsPage;
@@ -50,7 +54,7 @@ function pageOf({ name, id, query, isIncomplete }: Address): Page {
 
 /** Replaces an address that the token may not see. */
 function allowedAddress(): Address {
-  if (feed.isScoped && !scopedPages.includes(readAddress().name)) history.replaceState({}, '', '#/sessions');
+  if (feed.isOff && !limitedPages.includes(readAddress().name)) history.replaceState({}, '', '#/sessions');
   return readAddress();
 }
 
@@ -61,17 +65,17 @@ function navigate(): void {
 }
 
 function draw(): void {
-  if (feed.isScoped && !scopedPages.includes(address.name)) navigate();
+  if (feed.isOff && !limitedPages.includes(address.name)) navigate();
   const isOverview = page === overviewPage;
   const { level, title } = bannerOf(feed);
-  document.title = `${level === 'good' || feed.isScoped ? '' : `${title} · `}${page.title} · Holdfast`;
-  tabIcon(feed.isScoped ? 'unknown' : level);
+  document.title = `${level === 'good' || feed.isOff ? '' : `${title} · `}${page.title} · Holdfast`;
+  tabIcon(feed.isOff ? 'unknown' : level);
   show(document.getElementById('page') as HTMLElement, [
     header(),
     vnode(
       'main',
       { 'data-old': feed.isOld && feed.overview !== undefined },
-      feed.isScoped ? vnode('p', { class: 'below' }, SCOPE_NOTE) : verdict(feed, isOverview),
+      feed.isOff ? !isHelpdesk && vnode('p', { class: 'below' }, SCOPE_NOTE) : verdict(feed, isOverview),
       ...page.draw(feed),
     ),
   ]);
@@ -90,7 +94,7 @@ function header(): Child {
       'nav',
       { 'aria-label': 'Pages' },
       ...links
-        .filter(([name]) => !feed.isScoped || scopedPages.includes(name))
+        .filter(([name]) => !feed.isOff || limitedPages.includes(name))
         .map(([name, label]) => vnode('a', { href: `#/${name}`, 'aria-current': name === current && 'page' }, label)),
     ),
     overview !== undefined &&

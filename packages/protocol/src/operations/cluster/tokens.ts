@@ -3,7 +3,6 @@
 import {
   boolean,
   bytes,
-  choice,
   each,
   integer,
   integerOrNull,
@@ -11,6 +10,7 @@ import {
   nested,
   request,
   response,
+  single,
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
@@ -18,10 +18,11 @@ import { invalid } from '../../errors.ts';
 import type { Verifier } from '../../frames/handshake-auth.ts';
 import { isTokenName } from '../../frames/token-format.ts';
 import { checkText } from '../../limits/check-values.ts';
-import { sinceVersion } from '../../machine-versions.ts';
+import { decodesVersion, sinceVersion } from '../../machine-versions.ts';
 import { administration, query, write } from '../definition.ts';
 
-export const tokenRoles = ['monitor', 'read', 'app', 'admin'] as const;
+export const tokenRoles = ['monitor', 'helpdesk', 'read', 'app', 'admin'] as const;
+const basicRoles = tokenRoles.filter((role) => role !== 'helpdesk');
 export const TOKENS_MAX = 256;
 
 /** `root` and `local` stand for callers without a named token, and `default` is Redis's default user. */
@@ -58,7 +59,10 @@ export interface RevokeTokenCommand {
   readonly name: string;
 }
 
-const rights = { name: text, role: choice(...tokenRoles), prefix: textOrNull, db: integerOrNull };
+const role = single((from, name) =>
+  from.choice(name, decodesVersion(sinceVersion.helpdeskRole) ? tokenRoles : basicRoles),
+);
+const rights = { name: text, role, prefix: textOrNull, db: integerOrNull };
 const info = { ...rights, createdAt: integer, expiresAt: integerOrNull };
 const verifier = { storedKey: bytes, serverKey: bytes };
 
@@ -71,6 +75,7 @@ export const createToken = write({
   access: 'admin',
   keys: 'none',
   since: sinceVersion.tokens,
+  sinceOf: ({ role }: CreateTokenCommand) => (role === 'helpdesk' ? sinceVersion.helpdeskRole : sinceVersion.tokens),
   // Allowed while disks are full, so that a leaked token can be replaced. The table is small and bounded.
   grows: false,
   ...administration,
@@ -133,7 +138,7 @@ function checkRights({ role, prefix, db }: TokenRights): void {
   if ((prefix !== null || db !== null) && (role === 'admin' || role === 'monitor')) {
     throw invalid(
       `the role ${role} applies to the whole cluster`,
-      'omit --prefix and --db, or use the role app or read',
+      'omit --prefix and --db, or use the role app, read or helpdesk',
     );
   }
   checkScope(prefix, db);

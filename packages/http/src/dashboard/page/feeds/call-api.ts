@@ -1,3 +1,5 @@
+import { isVerified } from './rights.ts';
+
 /** The JSON body of an error response. */
 export interface ErrorDocument {
   readonly error?: {
@@ -43,6 +45,8 @@ export async function callApi(path: string, options: Pick<RequestInit, 'method' 
   });
   if (response.ok) return response;
   const { error } = (await response.json().catch(() => ({}))) as ErrorDocument;
+  // The node can verify the token now, so it will serve the page for that role.
+  if (error?.role === 'helpdesk' && !isVerified) location.reload();
   throw new ApiError(
     error ?? { code: 'INTERNAL', message: `unexpected response: HTTP ${response.status} ${response.statusText}` },
   );

@@ -2,6 +2,7 @@ import type { Overview } from '@holdfast/protocol';
 import { redraw } from '../markup/redraw.ts';
 import { type ApiError, apiErrorOf, callApi } from './call-api.ts';
 import { documents } from './documents.ts';
+import { hasScope, isHelpdesk } from './rights.ts';
 
 const AGAIN_MS = 1_000;
 const SILENT_MS_MAX = 5_000;
@@ -17,9 +18,9 @@ export class ClusterFeed {
   refusal: ApiError | undefined;
   #updatedAtMs = 0;
 
-  /** Every role may see the overview, so a token that is refused has a scope. */
-  get isScoped(): boolean {
-    return this.refusal?.isOfToken === true;
+  /** Whether the page omits the cluster's health. Every role may see the overview, so a token that is refused has a scope. */
+  get isOff(): boolean {
+    return isHelpdesk || hasScope || this.refusal?.isOfToken === true;
   }
 
   get ageMs(): number {
@@ -37,7 +38,7 @@ export class ClusterFeed {
 
   /** Keeps the overview up to date for as long as the page is open, unless the token may not see it. */
   async follow(): Promise<void> {
-    while (!this.isScoped) {
+    while (!this.isOff) {
       const turn = new AbortController();
       const end = () => turn.abort();
       document.addEventListener('visibilitychange', end, { once: true });
@@ -53,7 +54,7 @@ export class ClusterFeed {
         if (!turn.signal.aborted) this.refusal = apiErrorOf(error);
       }
       redraw();
-      if (!this.isScoped) await pause(document.hidden ? HIDDEN_EVERY_MS : AGAIN_MS, turn.signal);
+      if (!this.isOff) await pause(document.hidden ? HIDDEN_EVERY_MS : AGAIN_MS, turn.signal);
       document.removeEventListener('visibilitychange', end);
     }
   }

@@ -1,14 +1,11 @@
 /** What a session's ID and tags tell about it. */
-import { DEVICE_TAG, type LoginKey, loginKeyOf } from '@holdfast/protocol/login-records';
+import { ADDRESS_TIME_TAG, DEVICE_TAG, loginKeyOf } from '@holdfast/protocol/login-records';
 
 /** The ID of a key outside Redis database 0 begins with this character, the database's number and a colon. */
 const DATABASE_SIGN = '\u0010';
 
 interface LoginRecord {
-  readonly kind: LoginKey['kind'];
-  /** The application's key prefix. */
-  readonly application: string;
-  /** The start of the IDs of all its login records. */
+  /** The start of the IDs of all its application's login records. */
   readonly idPrefix: string;
 }
 
@@ -29,10 +26,12 @@ export function isInternal(id: string): boolean {
 
 export function loginRecordOf(id: string): LoginRecord | undefined {
   const key = loginKeyOf(id);
-  return key && { kind: key.kind, application: locate(key.applicationPrefix).key, idPrefix: key.recordsPrefix };
+  return key && { idPrefix: key.recordsPrefix };
 }
 
-/** Omits the device, and the tags with which an import tracks its keys. */
+/** Omits the device, the time of its last new address, and the tags with which an import tracks its keys. */
 export function ownTags(tags: readonly string[]): readonly string[] {
-  return tags.filter((tag) => !tag.startsWith(DEVICE_TAG) && !/^(redis-import|loaded):/.test(tag));
+  return tags.filter(
+    (tag) => !tag.startsWith(DEVICE_TAG) && !tag.startsWith(ADDRESS_TIME_TAG) && !/^(redis-import|loaded):/.test(tag),
+  );
 }

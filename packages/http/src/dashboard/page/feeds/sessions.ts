@@ -55,8 +55,9 @@ export async function countSessions(filters: Filters): Promise<number> {
 }
 
 /** Resolves to the number of deleted sessions. */
-export async function deleteSessions(filters: Filters): Promise<number> {
-  return (await call<{ deleted: number }>('v1/sessions', queryOf(filters), 'DELETE')).deleted;
+export async function deleteSessions(filters: Filters, reason: string): Promise<number> {
+  const query = { ...queryOf(filters), ...(reason && { reason }) };
+  return (await call<{ deleted: number }>('v1/sessions', query, 'DELETE')).deleted;
 }
 
 /** A user's first thousand sessions whose whole IDs begin with `prefix`. This does not count as an access. */
@@ -71,11 +72,7 @@ export async function listAtPrefix(user: string, prefix: string, withData = fals
   return items;
 }
 
-export async function deleteAtPrefix(user: string, prefix: string): Promise<number> {
-  return (await call<{ deleted: number }>('v1/sessions', { user, prefix }, 'DELETE')).deleted;
-}
-
-async function call<T>(path: string, query: Filters, method = 'GET'): Promise<T> {
+export async function call<T>(path: string, query: Filters, method = 'GET'): Promise<T> {
   return (await (await callApi(`${path}?${new URLSearchParams(query)}`, { method })).json()) as T;
 }
 
@@ -144,8 +141,8 @@ async function read<T>(id: string, part: string, query = ''): Promise<T & { read
 }
 
 /** Resolves to whether the session existed. */
-export async function deleteSession(id: string): Promise<boolean> {
-  return (await call<{ deleted: number }>('v1/sessions/-', { id }, 'DELETE')).deleted > 0;
+export async function deleteSession(id: string, reason: string): Promise<boolean> {
+  return (await call<{ deleted: number }>('v1/sessions/-', { id, ...(reason && { reason }) }, 'DELETE')).deleted > 0;
 }
 
 /** The ID goes in the query, which `callApi` keeps out of the URL. */

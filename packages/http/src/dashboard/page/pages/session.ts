@@ -1,13 +1,20 @@
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
+import { endDevices } from '../feeds/devices.ts';
 import { locate } from '../feeds/keys.ts';
-import { listAtPrefix, type MemberPage, readData, readMembers, readMetadata } from '../feeds/sessions.ts';
-import { endSession } from '../feeds/users.ts';
+import {
+  deleteSession,
+  listAtPrefix,
+  type MemberPage,
+  readData,
+  readMembers,
+  readMetadata,
+} from '../feeds/sessions.ts';
 import { bytes, duration, exactTime, many, relative } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
 import { redraw } from '../markup/redraw.ts';
 import { formatted, shortened, visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
-import { confirmDialog } from '../parts/confirm-dialog.ts';
+import { confirmDeletion } from '../parts/confirm-dialog.ts';
 import { members } from '../parts/members.ts';
 import { panel } from '../parts/panel.ts';
 import { refused } from '../parts/refused.ts';
@@ -53,10 +60,13 @@ export function sessionPage(id: string): Page {
     });
   const remove = async (session: Known) => {
     const text = 'Its user will be logged out and its data deleted. This cannot be undone.';
-    if (!(await confirmDialog({ title: 'Delete this session?', text, yes: 'Delete' }))) return;
+    const reason = await confirmDeletion({ title: 'Delete this session?', text, yes: 'Delete' });
+    if (reason === undefined) return;
     await attempt(async () => {
-      notice((await endSession(session)) ? 'Session deleted.' : 'This session had already ended, or has a new ID.');
       const { user } = session.metadata;
+      const existed =
+        user === null ? await deleteSession(id, reason) : (await endDevices({ user }, { sessionId: id }, reason)) > 0;
+      notice(existed ? 'Session deleted.' : 'This session had already ended, or has a new ID.');
       go(searchTarget('sessions', user === null ? {} : { user }));
     });
   };

@@ -1,15 +1,7 @@
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
-import { foldDevices } from '../feeds/device-rows.ts';
-import { locate, loginRecordOf } from '../feeds/keys.ts';
-import {
-  type Devices,
-  type Doubts,
-  findDoubts,
-  type History,
-  readDevices,
-  readHistory,
-  type UserSearch,
-} from '../feeds/users.ts';
+import { type Devices, type History, readDevices, readHistory, type UserSearch } from '../feeds/devices.ts';
+import { type Doubts, findDoubts } from '../feeds/doubts.ts';
+import { isHelpdesk } from '../feeds/rights.ts';
 import { count, many, relative } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
 import { quoted, visible } from '../markup/text.ts';
@@ -84,18 +76,16 @@ export function userPage(search: UserSearch): Page {
           },
         ),
     );
-  const devicesPanel = ({ items }: Devices, nowMs: number): Child => {
-    const rows = foldDevices(items);
-    return panel(
+  const devicesPanel = ({ items }: Devices, nowMs: number): Child =>
+    panel(
       'Devices',
       applications(search, items),
       items.length === 0
         ? vnode('p', {}, whyNoSession(history, historyRefusal === undefined))
-        : deviceList(rows.slice(0, shown), nowMs, (row, name) => reloadIf(askToEndDevice(row, name))),
-      rows.length > shown && button('Show more', showMore),
+        : deviceList(items.slice(0, shown), nowMs, (row, name) => reloadIf(askToEndDevice(search, row, items, name))),
+      items.length > shown && button('Show more', showMore),
       doubts !== undefined && notes(search, doubts),
     );
-  };
 
   return {
     title: 'User',
@@ -135,9 +125,10 @@ function whyNoSession(history: History | undefined, mayArrive: boolean): string 
 
 function summary(devices: Devices | undefined, limits: string, nowMs: number): string {
   if (devices === undefined) return 'Searching…';
-  const { items, isComplete } = devices;
-  const total = isComplete ? many(items.length, 'session') : `Over ${count(items.length)} sessions`;
-  const lastUsed = items[0] && ` · last used ${relative(Date.parse(items[0].metadata.lastAccessedAt), nowMs)}`;
+  const { items, complete } = devices;
+  const sessions = items.reduce((sum, row) => sum + row.count, 0);
+  const total = complete ? many(sessions, 'session') : `Over ${count(sessions)} sessions`;
+  const lastUsed = items[0] && ` · last used ${relative(Date.parse(items[0].lastAccessedAt), nowMs)}`;
   return `${total}${limits && ` ${limits}`}${lastUsed ?? ''}`;
 }
 
@@ -148,10 +139,11 @@ function applications(search: UserSearch, items: Devices['items']): Child {
     link(searchTarget('sessions', { user, ...within }), { class: 'tag' }, label);
   if (describeLimits(search) !== '') return vnode('p', { class: 'chips' }, chip('Show all applications', {}));
   const chips = new Map<string, Child>();
-  for (const { id } of items) {
-    const [db, prefix] = [`${locate(id).db}`, loginRecordOf(id)?.application];
-    const label = prefix ? `${visible(prefix)} in database ${db}` : `database ${db}`;
-    chips.set(label, chip(label, { db, ...(prefix && { prefix }) }));
+  for (const { db, application } of items) {
+    const label = application ? `${visible(application)} in database ${db}` : `database ${db}`;
+    // The prefix also covers the application's other sessions, but a helpdesk may not search by it.
+    const within = application && (isHelpdesk ? { application } : { prefix: application });
+    chips.set(label, chip(label, { db: `${db}`, ...within }));
   }
   return chips.size > 1 && vnode('p', { class: 'chips' }, 'Show only', ...chips.values());
 }

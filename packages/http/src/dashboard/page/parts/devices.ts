@@ -1,6 +1,4 @@
-import { deviceIn } from '@holdfast/protocol/login-records';
-import type { DeviceRow } from '../feeds/device-rows.ts';
-import { locate, loginRecordOf } from '../feeds/keys.ts';
+import type { Device } from '../feeds/devices.ts';
 import { count } from '../markup/format.ts';
 import { visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
@@ -27,63 +25,73 @@ const states = {
   },
 } as const;
 
-type End = (row: DeviceRow, name: string) => unknown;
+type End = (row: Device, name: string) => unknown;
 
 /** A list of a user's sessions, each with a button that ends it. */
-export function deviceList(all: readonly DeviceRow[], nowMs: number, end: End): Child {
+export function deviceList(all: readonly Device[], nowMs: number, end: End): Child {
   const rows = all.map((row) => rowOf(row, nowMs, end));
   return vnode('ul', { class: 'devices', 'aria-label': 'Devices' }, ...rows);
 }
 
-function rowOf(row: DeviceRow, nowMs: number, end: End): Child {
-  const { id, metadata, agent, address } = row.device;
-  const [record, label] = [loginRecordOf(id), deviceIn(metadata.tags)];
-  const name = record?.kind === 'transition' ? 'Logins from before the package' : (label ?? 'Unnamed device');
+function rowOf(row: Device, nowMs: number, end: End): Child {
+  const { id, kind, device: label, db, agent, lastAccessedAt, createdAt, expiresAt } = row;
+  const name = kind === 'transition' ? 'Logins from before the package' : (label ?? 'Unnamed device');
   const state = describeState(row);
-  const { db } = locate(id);
   const fact = (title: string, value: Child): Child => vnode('div', {}, vnode('dt', {}, title), vnode('dd', {}, value));
   const when = (time: string, isFirst = false): Child => relativeMoment(Date.parse(time), nowMs, isFirst);
   return vnode(
     'li',
-    { key: id },
-    icon(label),
+    { key: id ?? row.name },
+    icon(label ?? ''),
     vnode(
       'div',
       { class: 'what' },
       vnode(
         'p',
         {},
-        vnode('b', { 'data-hint': agent && visible(agent), tabindex: agent !== undefined && 0 }, visible(name)),
-        record?.kind === 'impersonation' && vnode('span', { class: 'badge caution' }, 'Impersonation'),
-        row.state !== undefined &&
+        vnode('b', { 'data-hint': agent && visible(agent), tabindex: agent !== null && 0 }, visible(name)),
+        kind === 'impersonation' && vnode('span', { class: 'badge caution' }, 'Impersonation'),
+        row.state !== null &&
           vnode('span', { class: 'badge', 'data-hint': states[row.state].hint, tabindex: 0 }, state),
         db !== 0 && vnode('span', { class: 'badge quiet' }, `Database ${db}`),
       ),
       vnode(
         'p',
         { class: 'origin' },
-        address !== undefined && vnode('span', {}, visible(address)),
-        sessionLink(id).shown,
+        ...describeAddresses(row).map((text) => vnode('span', {}, visible(text))),
+        id !== undefined && sessionLink(id).shown,
       ),
     ),
     vnode(
       'dl',
       { 'data-arrows': true },
-      fact('Last used', when(metadata.lastAccessedAt, true)),
-      fact('Started', when(metadata.createdAt)),
-      fact('Expires', metadata.expiresAt === null ? 'never' : when(metadata.expiresAt)),
+      fact('Last used', when(lastAccessedAt, true)),
+      fact('Started', when(createdAt)),
+      fact('Expires', expiresAt === null ? 'never' : when(expiresAt)),
     ),
     button('Log out', () => end(row, name), { 'aria-label': `Log out ${visible(name)}${state && ` (${state})`}` }),
   );
 }
 
+/** The newest address comes first. The login's is named separately once others have displaced it. */
+function describeAddresses({ address, addresses }: Device): string[] {
+  const [newest = address, ...earlier] = addresses;
+  if (newest === null) return [];
+  const isDisplaced = address !== null && address !== newest && !earlier.includes(address);
+  return [
+    newest,
+    ...(earlier.length > 0 ? [`also from ${earlier.join(', ')}`] : []),
+    ...(isDisplaced ? [`logged in from ${address}`] : []),
+  ];
+}
+
 /** Such as `12 pending logins`. Empty for a device. */
-function describeState({ state, records: { length } }: DeviceRow): string {
-  if (state === undefined) return '';
+function describeState({ state, count: length }: Device): string {
+  if (state === null) return '';
   return length === 1 ? states[state].one : `${count(length)} ${states[state].many}`;
 }
 
-function icon(label = ''): Child {
+function icon(label: string): Child {
   const isPhone = /phone|iPad|iOS|Android/i.test(label);
   const kind = isPhone ? 'phone' : /Windows|mac|Linux|ChromeOS|laptop/i.test(label) ? 'computer' : 'unknown';
   return vnode('svg', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, vnode('path', { d: outlines[kind] }));

@@ -1,4 +1,4 @@
-import type { Ending, History } from '../feeds/users.ts';
+import type { Ending, History } from '../feeds/devices.ts';
 import { exactTime, time } from '../markup/format.ts';
 import { visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
@@ -22,15 +22,16 @@ export function endings({ items, completeSince, cursor }: History, nowMs: number
 }
 
 function rowOf(ending: Ending, at: number, nowMs: number): Row {
-  const { endedAt, description, device, db, createdAt, lastAccessedAt } = ending;
+  const { endedAt, description, device, addresses, db, createdAt, lastAccessedAt } = ending;
   const when = (given: string | null): Row['cells'][number] =>
     given === null ? { shown: '' } : { shown: time(Date.parse(given), nowMs), hint: exactTime(Date.parse(given)) };
+  const origin = [addresses.join(', '), db ? `Database ${db}` : ''].filter(Boolean).join(' · ');
   return {
     key: `${at}`,
     cells: [
       when(endedAt),
-      { shown: description.charAt(0).toUpperCase() + description.slice(1) },
-      { shown: db === null ? '' : visible(device ?? 'Unnamed device'), below: db ? `Database ${db}` : undefined },
+      { shown: visible(description.charAt(0).toUpperCase() + description.slice(1)) },
+      { shown: db === null ? '' : visible(device ?? 'Unnamed device'), below: visible(origin) || undefined },
       when(createdAt),
       when(lastAccessedAt),
     ],

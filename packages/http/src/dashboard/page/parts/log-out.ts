@@ -1,14 +1,14 @@
 /** The actions that end sessions. Each asks first, and resolves to whether the page should be loaded again. */
 import { apiErrorOf, notDone } from '../feeds/call-api.ts';
-import { type DeviceRow, endRow } from '../feeds/device-rows.ts';
-import { loginRecordOf } from '../feeds/keys.ts';
-import { countSessions, deleteSessions, type SessionItem, withZone } from '../feeds/sessions.ts';
-import { type Doubts, findDoubts, type UserSearch } from '../feeds/users.ts';
+import { type Device, endDevices, targetOf, type UserSearch } from '../feeds/devices.ts';
+import { type Doubts, findDoubts } from '../feeds/doubts.ts';
+import { hasScope } from '../feeds/rights.ts';
+import { countSessions, deleteSessions, withZone } from '../feeds/sessions.ts';
 import { many } from '../markup/format.ts';
 import { notice } from '../markup/notice.ts';
 import { quoted, visible } from '../markup/text.ts';
 import type { Conditions } from '../pages/address.ts';
-import { confirmDialog } from './confirm-dialog.ts';
+import { confirmDeletion } from './confirm-dialog.ts';
 
 const CANNOT_BE_UNDONE = 'This cannot be undone.';
 
@@ -21,26 +21,32 @@ export const userlessNotes: Readonly<Record<Doubts['userless'], string>> = {
 };
 
 /** Such as `with the prefix “shop:” in database 5`. Empty if the search covers everything. */
-export function describeLimits({ db, prefix }: UserSearch): string {
-  return [prefix && `with the prefix ${quoted(prefix)}`, db && `in database ${db}`].filter(Boolean).join(' ');
+export function describeLimits({ db, application, prefix }: UserSearch): string {
+  const [ofApplication, withPrefix] = [
+    application && `of the application ${quoted(application)}`,
+    prefix && `with the prefix ${quoted(prefix)}`,
+  ];
+  return [ofApplication, withPrefix, db && `in database ${db}`].filter(Boolean).join(' ');
 }
 
-/** @param found the sessions that the page shows */
-export async function askToLogOut(search: UserSearch, found: readonly SessionItem[]): Promise<boolean> {
+/** @param found the devices that the page shows */
+export async function askToLogOut(search: UserSearch, found: readonly Device[]): Promise<boolean> {
   const [who, limits] = [`User ${quoted(search.user)}`, describeLimits(search)];
-  const isMeant = await confirmDialog({
+  const where = limits || (hasScope ? 'within your token’s scope' : 'in every database');
+  const reason = await confirmDeletion({
     title: `Log out user ${quoted(search.user)}${limits === '' ? ' everywhere' : ''}?`,
-    text: `All of this user’s sessions ${limits || 'in every database'} will be deleted. ${CANNOT_BE_UNDONE}`,
+    text: `All of this user’s sessions ${where} will be deleted. ${CANNOT_BE_UNDONE}`,
     yes: 'Log out',
   });
-  if (!isMeant) return false;
+  if (reason === undefined) return false;
   try {
-    const deleted = await deleteSessions({ ...search });
-    const { userless, spellings } = await findDoubts(search, found);
-    const doubts = [userlessNotes[userless], ...spellings.map((other) => `${quoted(other)} still has sessions.`)];
+    const deleted = await endDevices(search, { device: 'all' }, reason);
+    const doubts = await findDoubts(search, found);
+    const others = doubts?.spellings.map((other) => `${quoted(other)} still has sessions.`) ?? [];
+    const notes = [userlessNotes[doubts?.userless ?? 'none'], ...others];
     const result = `${many(deleted, 'session')} deleted.`;
-    const isCertain = deleted > 0 && doubts.join('') === '';
-    notice(isCertain ? `${who} is logged out: ${result}` : [result, ...doubts].join(' '));
+    const isCertain = deleted > 0 && doubts !== undefined && notes.join('') === '';
+    notice(isCertain ? `${who} is logged out: ${result}` : [result, ...notes].join(' ').trim());
     return true;
   } catch (error) {
     notice(notDone(who, 'logged out', error));
@@ -48,16 +54,24 @@ export async function askToLogOut(search: UserSearch, found: readonly SessionIte
   }
 }
 
-export async function askToEndDevice(row: DeviceRow, name: string): Promise<boolean> {
-  const isRecord = loginRecordOf(row.device.id) !== undefined;
-  const effect = isRecord ? 'It will be logged out at its next request.' : 'Its session and data will be deleted.';
-  const others = row.state && `All ${row.state} logins with this agent and address will end.`;
+/** @param all the devices that the page shows */
+export async function askToEndDevice(
+  search: UserSearch,
+  device: Device,
+  all: readonly Device[],
+  name: string,
+): Promise<boolean> {
+  const { kind, state } = device;
+  const effect =
+    kind === 'session' ? 'Its session and data will be deleted.' : 'It will be logged out at its next request.';
+  const others = state && `All ${state} logins with this agent and address will end.`;
   const text = `${others ?? effect} ${CANNOT_BE_UNDONE}`;
-  if (!(await confirmDialog({ title: `Log out ${visible(name)}?`, text, yes: 'Log out' }))) return false;
+  const reason = await confirmDeletion({ title: `Log out ${visible(name)}?`, text, yes: 'Log out' });
+  if (reason === undefined) return false;
   try {
-    const ended = await endRow(row);
-    const result = row.state ? `${many(ended, 'login')} ended.` : 'The device is logged out.';
-    notice(ended > 0 ? result : 'This session had already ended, or has a new ID. Check the list.');
+    const ended = await endDevices(search, targetOf(device, all), reason);
+    const result = state !== null || ended > 1 ? `${many(ended, 'login')} ended.` : 'The device is logged out.';
+    notice(ended > 0 ? result : 'This session had already ended. Check the list.');
     return true;
   } catch (error) {
     notice(notDone('The device', 'logged out', error));
@@ -74,9 +88,10 @@ export async function askToDeleteMatching(conditions: Conditions): Promise<boole
   const age =
     conditions.createdBefore === undefined ? '' : ` and was created before ${withZone(conditions.createdBefore)}`;
   const text = `Every key ${where} that matches these filters${age} will be deleted, and its user logged out. ${CANNOT_BE_UNDONE}`;
-  if (!(await confirmDialog({ title: `Delete ${many(total, 'session')}?`, text, yes: 'Delete' }))) return false;
+  const reason = await confirmDeletion({ title: `Delete ${many(total, 'session')}?`, text, yes: 'Delete' });
+  if (reason === undefined) return false;
   try {
-    notice(`${many(await deleteSessions(conditions), 'session')} deleted.`);
+    notice(`${many(await deleteSessions(conditions, reason), 'session')} deleted.`);
   } catch (error) {
     notice(`The deletion did not finish: ${apiErrorOf(error).message}`);
   }

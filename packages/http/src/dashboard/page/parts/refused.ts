@@ -18,7 +18,7 @@ export function refused({ message, hint, needsReadRole }: ApiError): Child {
 function readRoleNeeded(): Child {
   const steps =
     'It has the role monitor, which hides IDs and data. Create a token with the role read, or with the role app if you ' +
-    'also want to log users out. Whoever has such a token can log in as any user, so it is not for a helpdesk. ' +
+    'also want to log users out. Whoever has such a token can log in as any user, so give support staff the role helpdesk. ' +
     'Then open this page in a private window, and log in with that token as the password.';
   return panel(
     'Your token cannot see sessions',

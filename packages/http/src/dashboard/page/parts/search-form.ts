@@ -1,3 +1,4 @@
+import { isHelpdesk } from '../feeds/rights.ts';
 import { type Child, vnode } from '../markup/vnode.ts';
 import { type ConditionedPage, go, searchTarget } from '../pages/address.ts';
 
@@ -20,7 +21,7 @@ export function searchForm(page: ConditionedPage, names: readonly FieldName[], c
   return form(page, conditions, ...names.map((name) => input(name, conditions)), vnode('button', {}, 'Search'));
 }
 
-/** The search for a user. The filters for other keys stay folded until they are used. */
+/** The search for a user. The filters for other keys stay folded until they are used, and a helpdesk has none. */
 export function sessionSearch(conditions: URLSearchParams): Child {
   const numbers = Array.from({ length: DATABASES }, (_, db) => `${db}`);
   const options = ['', ...numbers].map((value) =>
@@ -32,12 +33,13 @@ export function sessionSearch(conditions: URLSearchParams): Child {
     input('user', conditions, 'wide', 'The exact name or account ID'),
     vnode('label', { class: 'narrow' }, 'Database', vnode('select', { name: 'db' }, ...options)),
     vnode('button', { class: 'primary' }, 'Search'),
-    vnode(
-      'details',
-      { open: furtherFilters.some((name) => conditions.has(name)) },
-      vnode('summary', {}, 'More filters'),
-      vnode('div', { class: 'search' }, ...furtherFilters.map((name) => input(name, conditions))),
-    ),
+    !isHelpdesk &&
+      vnode(
+        'details',
+        { open: furtherFilters.some((name) => conditions.has(name)) },
+        vnode('summary', {}, 'More filters'),
+        vnode('div', { class: 'search' }, ...furtherFilters.map((name) => input(name, conditions))),
+      ),
   );
 }
 

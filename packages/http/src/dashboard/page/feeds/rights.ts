@@ -1,0 +1,7 @@
+/** What the token may see, as the node has written it into the page. A node that could not verify the token writes nothing. */
+const { role, scoped } = document.body.dataset;
+
+export const isVerified: boolean = role !== undefined;
+/** A helpdesk sees only a user's devices and history. */
+export const isHelpdesk: boolean = role === 'helpdesk';
+export const hasScope: boolean = scoped !== undefined;

@@ -1,0 +1,140 @@
+/** Reads a user's sessions as devices, and names them without their IDs. */
+import { createHash } from 'node:crypto';
+import { locate, type Selection } from '@holdfast/api-json';
+import type { RequestOptions } from '@holdfast/client';
+import type { Requester } from '@holdfast/frontend';
+import {
+  decodeStored,
+  deviceIn,
+  invalid,
+  type ListItem,
+  type LoginKey,
+  type LoginState,
+  loginKeyOf,
+  loginStateOf,
+  type SessionMetadata,
+} from '@holdfast/protocol';
+
+const PAGE_ITEMS = 1_000;
+/** As many characters as the login packages keep of a header. */
+const ORIGIN_CHARACTERS_MAX = 256;
+const namePattern = /^(\d{1,2})-([0-9a-f]{12})(?:-(pending|machine))?((?:\.[0-9a-z]{1,11})+)$/;
+
+/** What a login record's value says about the login. */
+interface Origin {
+  readonly agent: string | null;
+  readonly address: string | null;
+}
+
+export interface DeviceRecord extends Origin {
+  readonly id: string;
+  readonly db: number;
+  readonly metadata: SessionMetadata;
+  /** Undefined unless the session is a login record. */
+  readonly key: LoginKey | undefined;
+  readonly state: LoginState | undefined;
+  /** A hash of what describes the device. Of the ID, it covers only an application's prefix, so it survives a rename. */
+  readonly fingerprint: string;
+}
+
+/** One device, or all pending or machine logins of one origin. Its newest record comes first. */
+export type DeviceRow = readonly [DeviceRecord, ...DeviceRecord[]];
+
+/** The parts of a row's name. */
+export interface DeviceName {
+  readonly db: number;
+  readonly fingerprint: string;
+  readonly state: LoginState | undefined;
+  /** The creation times of the row's records. */
+  readonly createdAt: readonly number[];
+}
+
+/**
+ * Adds the origins to a user's listed sessions, and omits the login records that have gone since. Only the values of login
+ * records are read, which counts as no access.
+ */
+export async function recordsOf(
+  requester: Requester,
+  user: string,
+  items: readonly ListItem[],
+  options: RequestOptions,
+): Promise<DeviceRecord[]> {
+  const origins = new Map<string, Origin>();
+  const unread = new Set(items.flatMap(({ id }) => (loginKeyOf(id) === undefined ? [] : id)));
+  for (const prefix of new Set([...unread].flatMap((id) => loginKeyOf(id)?.recordsPrefix ?? []))) {
+    for (let cursor: string | null | undefined; cursor !== null && unread.size > 0; ) {
+      const page = await requester.list(
+        { user, prefix },
+        { ...options, limit: PAGE_ITEMS, cursor: cursor ?? null, withData: true },
+      );
+      for (const { id, data } of page.items) if (unread.delete(id)) origins.set(id, originIn(data));
+      ({ cursor } = page);
+    }
+  }
+  return items
+    .filter(({ id }) => !unread.has(id))
+    .map((item) => recordOf(item, origins.get(item.id) ?? originIn(null)));
+}
+
+/** Reads up to a thousand sessions. The most recently used row comes first. */
+export async function readRows(
+  requester: Requester,
+  user: string,
+  selection: Selection,
+  options: RequestOptions,
+): Promise<{ readonly rows: readonly DeviceRow[]; readonly isComplete: boolean }> {
+  const { items, cursor } = await selection.list({ limit: PAGE_ITEMS, cursor: null, withData: false }, options);
+  const records = await recordsOf(requester, user, items, options);
+  const rows = new Map<string, [DeviceRecord, ...DeviceRecord[]]>();
+  for (const record of records.sort((left, right) => right.metadata.createdAt - left.metadata.createdAt)) {
+    const { id, db, state, fingerprint } = record;
+    const rowKey = JSON.stringify(state === undefined ? id : [db, state, fingerprint]);
+    if (rows.get(rowKey)?.push(record) === undefined) rows.set(rowKey, [record]);
+  }
+  const usedAt = ([{ metadata }]: DeviceRow): number => metadata.lastAccessedAt;
+  return { rows: [...rows.values()].sort((left, right) => usedAt(right) - usedAt(left)), isComplete: cursor === null };
+}
+
+export function nameOf(row: DeviceRow): string {
+  const [{ db, fingerprint, state }] = row;
+  const times = new Set(row.map(({ metadata }) => metadata.createdAt.toString(36)));
+  return [`${db}-${fingerprint}${state === undefined ? '' : `-${state}`}`, ...times].join('.');
+}
+
+/** @throws {RequestError} VALIDATION */
+export function parseName(name: string): DeviceName {
+  const [, db, fingerprint, state, times = ''] = namePattern.exec(name) ?? [];
+  const createdAt = times.split('.').flatMap((time) => (time === '' ? [] : Number.parseInt(time, 36)));
+  // The error omits the name, which may be a session's ID, given by mistake.
+  if (fingerprint === undefined || !createdAt.every((time) => Number.isSafeInteger(time + 1)))
+    throw invalid('the device is not a name from the list of devices', 'use a name from GET /v1/devices, or all');
+  return { db: Number(db), fingerprint, state: state as LoginState | undefined, createdAt };
+}
+
+/** A folded row also covers the logins that have joined it since it was named. */
+export function isNamed(name: DeviceName, { db, fingerprint, state, metadata }: DeviceRecord): boolean {
+  if (db !== name.db || fingerprint !== name.fingerprint) return false;
+  return name.createdAt.includes(metadata.createdAt) || (state !== undefined && state === name.state);
+}
+
+function recordOf({ id, metadata }: ListItem, origin: Origin): DeviceRecord {
+  const key = loginKeyOf(id);
+  const described = [key?.kindPrefix, origin.agent ?? deviceIn(metadata.tags), origin.address];
+  const fingerprint = createHash('sha256').update(JSON.stringify(described)).digest('hex').slice(0, 12);
+  return { id, db: locate(id).db ?? 0, metadata, key, state: loginStateOf(id, metadata.tags), fingerprint, ...origin };
+}
+
+function originIn(data: Uint8Array | null): Origin {
+  const textIn = (field: unknown): string | null =>
+    typeof field === 'string' && field !== '' ? field.slice(0, ORIGIN_CHARACTERS_MAX) : null;
+  try {
+    const value = data === null ? '{}' : decodeStored(data);
+    const { agent, address } = JSON.parse(
+      value instanceof Uint8Array ? new TextDecoder().decode(value) : String(value),
+    );
+    return { agent: textIn(agent), address: textIn(address) };
+  } catch {
+    // An application may store any value under such a key.
+    return { agent: null, address: null };
+  }
+}
