@@ -4,7 +4,8 @@ import { cp, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { debianSuite } from './debian-suite.ts';
 
-const common = 'bundler puma ruby-activerecord ruby-bcrypt ruby-railties ruby-redis ruby-sqlite3'.split(' ');
+const rubyPackages = ['actioncable', 'activerecord', 'bcrypt', 'railties', 'redis', 'sqlite3'];
+const common = ['bundler', 'puma', ...rubyPackages.map((name) => `ruby-${name}`)];
 const GEMS = 'usr/share/rubygems-integration/all';
 const VENDOR = 'usr/lib/ruby/vendor_ruby';
 

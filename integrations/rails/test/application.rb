@@ -26,7 +26,7 @@ Shop.initialize!
 
 %w[users admins].each do |table|
   ActiveRecord::Base.connection.create_table(table) do |columns|
-    columns.string :email, :encrypted_password
-    columns.datetime :remember_created_at
+    columns.string :email, :encrypted_password, :reset_password_token
+    columns.datetime :remember_created_at, :reset_password_sent_at
   end
 end

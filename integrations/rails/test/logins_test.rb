@@ -1,43 +1,13 @@
 # frozen_string_literal: true
 
 # What the conformance test does not cover: test helpers, several scopes, Devise's own controllers, and settings.
-require_relative 'application'
-require 'minitest/mock'
-
-module Accounts
-  def self.included(test)
-    test.setup { [User, Admin].each { |model| model.create!(id: 1, email: 'ann@example.com', password: 'secret') } }
-    test.teardown do
-      [User, Admin].each(&:delete_all)
-      %i[user admin seller clerk].each { |scope| Holdfast::Logins.end_all_devices(1, scope:) }
-    end
-  end
-end
+require_relative 'helpers'
 
 class LoginsTest < ActionDispatch::IntegrationTest
   include Accounts
+  include Browsers
   include Devise::Test::IntegrationHelpers
   self.app = Shop
-
-  def log_in(scope, browser = self, **more)
-    browser.post "/#{scope}s/sign_in", params: { scope => { email: 'ann@example.com', password: 'secret', **more } }
-  end
-
-  def users(browser = self)
-    browser.get '/'
-    browser.response.parsed_body
-  end
-
-  def devices(scope)
-    post '/devices', params: { scope: }
-    response.parsed_body
-  end
-
-  def another_browser(cookies = {})
-    ActionDispatch::Integration::Session.new(Shop).tap do |browser|
-      cookies.to_hash.each { |name, value| browser.cookies[name] = value }
-    end
-  end
 
   test "Devise's helper logs in without a server" do
     sign_in User.first
@@ -108,7 +78,7 @@ class LoginsTest < ActionDispatch::IntegrationTest
   end
 
   test 'only browsers that come back are devices' do
-    Holdfast::Logins.stub(:settings, Holdfast::Logins::Settings.new(Shop.config.holdfast_logins.merge(limit: 1))) do
+    with_settings(limit: 1) do
       log_in :user
       users
       call = ->(agent, **params) { another_browser.tap { _1.post '/token', params:, headers: { 'User-Agent': agent } } }
@@ -121,6 +91,15 @@ class LoginsTest < ActionDispatch::IntegrationTest
       post '/end_device', params: { id: rows.last.id }
       assert_equal([nil, 1, nil, 1], [scripts[50], phone, self, renderer].map { |browser| users(browser).first })
     end
+  end
+
+  test 'a device lists its latest addresses, and adds one a minute' do
+    log_in :user
+    (1..5).each do |host|
+      2.times { |more| get '/', env: { 'REMOTE_ADDR' => "192.0.#{2 + more}.#{host}" } }
+      travel 61.seconds
+    end
+    assert_equal %w[192.0.2.5 192.0.2.4 192.0.2.3], Holdfast::Logins.devices_of(User.first).first.addresses
   end
 
   test 'a request that uses no session gets no cookie' do
@@ -224,12 +203,19 @@ class ControllerTest < ActionController::TestCase
     get :show, session: { clerk_id: 1 }
     assert_equal [1, nil, 1], JSON.parse(response.body)
   end
+
+  test 'a test can replace Warden with a mock' do
+    warden = Minitest::Mock.new.expect(:user, User.first, [:user])
+    @controller.request = @request
+    assert @controller.stub(:warden, -> { warden }) { @controller.sign_in(User.first) }
+  end
 end
 
 class SettingsTest < ActiveSupport::TestCase
   test 'a wrong setting is named, without the token' do
     wrong = { url: [nil, '', 'redis://:TOKEN@ho st', 'http://:TOKEN@host'], prefix: [nil, ''], limit: [0, '2'],
-              lifetime: [0, '1h'], session_keys: [:user_id], client: ['redis'], lifetme: [1] }
+              lifetime: [0, '1h'], session_keys: [:user_id], client: ['redis'], lifetme: [1], user: [:id],
+              addresses: ['no'] }
     wrong.each do |name, values|
       values.each do |value|
         config = ActiveSupport::OrderedOptions.new.update(url: 'redis://127.0.0.1', prefix: 'shop:', name => value)
@@ -238,5 +224,31 @@ class SettingsTest < ActiveSupport::TestCase
         assert_no_match(/:TOKEN@h/, error.full_message)
       end
     end
+  end
+end
+
+class StartupTest < ActiveSupport::TestCase
+  test 'a session class that loads in another way is refused' do
+    session = ActionDispatch::Integration::Session.new(Shop).tap { |browser| browser.get '/' }.request.session.class
+    Holdfast::Logins::CheckedSession.probe(session)
+    changed = Class.new(session) do
+      def self.create(store, request, _options) = new(store, request)
+      def [](_key) = 'value'
+    end
+    assert_match(/load!/, assert_raises(TypeError) { Holdfast::Logins::CheckedSession.probe(changed) }.message)
+    Holdfast::Logins::CheckedSession.stub(:probe, ->(_) { raise TypeError, 'the reason' }) do
+      error = assert_raises(Holdfast::Logins::ConfigurationError) { Holdfast::Logins::CheckedSession.install }
+      assert_match(/sessions of Rails .*the reason/, error.message)
+    end
+  end
+
+  test 'a missing method of Warden or Active Record is named' do
+    logins = Holdfast::Logins
+    error = assert_raises(logins::ConfigurationError) do
+      logins::DeviseHooks.extend_methods(Class.new, logins::DeviseHooks::SetUser)
+    end
+    assert_match(/set_user/, error.message)
+    error = assert_raises(logins::ConfigurationError) { logins::AccountChanges::BeforeCommit.verify(Object, Object) }
+    assert_match(/before_committed!.*add_transaction_record/, error.message)
   end
 end

@@ -4,7 +4,7 @@ require 'devise/orm/active_record'
 Devise.stretches = 1
 
 class User < ActiveRecord::Base
-  devise :database_authenticatable, :registerable, :rememberable
+  devise :database_authenticatable, :recoverable, :registerable, :rememberable
 end
 
 class Admin < ActiveRecord::Base
@@ -48,6 +48,24 @@ class PagesController < ApplicationController
 
   def clerk
     session[:clerk_id] = 1
-    holdfast_logins(:clerk).start
+    holdfast_logins(:clerk).start(authenticated: !params[:unproven])
   end
+
+  def become
+    request.env['omniauth.auth'] = {} if params[:omniauth]
+    user = User.find(params.fetch(:id, 1))
+    current_user.destroy! if params[:guest] == 'before'
+    guest = current_user
+    sign_in(params.fetch(:scope, :user).to_sym, user)
+    remember_me(user) if params[:remember]
+    guest.destroy! if params[:guest] == 'after'
+  end
+
+  def others
+    Holdfast::Logins.end_all_devices(Admin.first) if holdfast_logins(:user).devices && params[:late]
+    holdfast_logins(:user).confirm if params[:confirm]
+    holdfast_logins(:user).end_other_devices
+  end
+
+  def leave = sign_out(params[:scope].to_sym)
 end

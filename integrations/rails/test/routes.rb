@@ -5,7 +5,8 @@ Shop.routes.draw do
   devise_for :admins
   devise_for :sellers, class_name: 'User'
   root 'pages#show'
-  %w[plain devices reset forget remember_first again clerk employee token end_device].each do |name|
+  %w[plain devices reset forget remember_first again clerk employee token end_device become others
+     leave].each do |name|
     post "/#{name}" => "pages##{name}"
   end
 end

@@ -4,15 +4,19 @@ require 'digest'
 require 'json'
 require 'redis'
 require 'securerandom'
+require 'set'
+require_relative 'logins/checked_session'
 require_relative 'logins/device_list'
 require_relative 'logins/errors'
 require_relative 'logins/guard'
+require_relative 'logins/guards'
 require_relative 'logins/login'
 require_relative 'logins/memory'
 require_relative 'logins/railtie'
 require_relative 'logins/records'
 require_relative 'logins/scope'
 require_relative 'logins/server'
+require_relative 'logins/session_state'
 require_relative 'logins/settings'
 require_relative 'logins/unseen_logins'
 
@@ -24,13 +28,13 @@ module Holdfast
   module Logins
     class << self
       # Logs a user out everywhere, and returns the number of records that it has ended. Takes the model or its ID.
-      def end_all_devices(user, scope: nil)
-        scopes_of(user, scope).sum { |one| one.records.end_all(Login.user_id(user)) }
+      def end_all_devices(user, scope: nil, reason: 'application')
+        scopes_of(user, scope).sum { |one| one.records.end_all(one.id_of(user), reason) }
       end
 
       # Lists any user's devices, as for an administrator's page. Takes the model or its ID.
       def devices_of(user, scope: nil)
-        scopes_of(user, scope).flat_map { |one| one.records.devices(Login.user_id(user)) }.sort_by(&:created_at)
+        scopes_of(user, scope).flat_map { |one| one.records.devices(one.id_of(user)) }.sort_by(&:created_at)
       end
 
       def settings

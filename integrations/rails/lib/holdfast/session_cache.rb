@@ -11,14 +11,18 @@ module Holdfast
     # The timeouts outlast a proxy's wait for a leader, and the second attempt outlasts its restart.
     CLIENT_OPTIONS = { read_timeout: 10, write_timeout: 10, reconnect_attempts: 1 }.freeze
 
-    def initialize(**options)
-      super(**CLIENT_OPTIONS, **options)
+    # With the option `redis`, Rails 8.2 returns an object of another class, so `initialize` would be too late.
+    def self.new(**options)
+      super(**CLIENT_OPTIONS, **options, error_handler: ->(exception:, **) { raise exception })
     end
 
-    private
+    # Rails 6.1 also ignores the errors of the handler, so there the private method that calls it is replaced.
+    if ActiveSupport::VERSION::MAJOR < 7
+      unless private_method_defined?(:failsafe)
+        raise LoadError, 'Holdfast::SessionCache needs RedisCacheStore#failsafe, which this Rails lacks.'
+      end
 
-    def failsafe(*, **)
-      yield
+      private def failsafe(*, **) = yield # rubocop:disable Style/AccessModifierDeclarations
     end
   end
 end

@@ -30,10 +30,13 @@ end
 
 class PagesController
   def register = render(json: { id: word })
-  def again = log_in(User.new(user_name))
+  def again = switch_to(user_name)
+  def sso = log_in(User.new(word))
   def second_factor = log_in(User.new(session[:first_factor]))
-  def return = log_in(User.new(session[:administrator]))
+  def return = switch_to(session[:administrator])
   def odd_user = log_in(User.new({}))
+  def reset = Holdfast::Logins.end_all_devices(word, reason: 'password-change')
+  def remove = Holdfast::Logins.end_all_devices(word, reason: 'account-deleted')
   def token = render(json: { user: request.authorization.delete_prefix('Bearer ') })
 
   def login
@@ -61,19 +64,28 @@ class PagesController
   end
 
   def relogin
-    user = User.new(user_name)
+    name = user_name
     holdfast_logins.log_out
-    log_in(user)
+    switch_to(name)
   end
 
   def impersonate
     administrator = user_name
-    log_in(User.new(word))
+    switch_to(word)
     session[:administrator] = administrator
   end
 
   def password
     holdfast_logins.confirm
-    holdfast_logins.end_other_devices
+    holdfast_logins.end_other_devices(reason: 'password-change')
+  end
+
+  private
+
+  # A login without a password.
+  def switch_to(name)
+    reset_session
+    session[:user_id] = name
+    holdfast_logins.start if HAS_LOGINS
   end
 end

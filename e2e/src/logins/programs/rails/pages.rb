@@ -43,7 +43,7 @@ class PagesController < ApplicationController
       times = { createdMs: device.created_at.to_i * 1000, lastUsedMs: (device.last_used_at.to_r * 1000).to_i }
       # The previous release's gem lacks the last two.
       states = { isCurrent: device.current?, isPending: device.try(:pending?), isMachine: device.try(:machine?) }
-      { **device.to_h.slice(:id, :agent, :address, :count), **times, **states, label: device.name }
+      { **device.to_h.slice(:id, :agent, :address, :addresses, :count), **times, **states, label: device.name }
     }
   end
 
@@ -55,5 +55,15 @@ class PagesController < ApplicationController
 
     user_name
     Net::HTTP.get(URI(params[:gate]))
+  end
+end
+
+class StreamsController < PagesController
+  include ActionController::Live
+
+  def show
+    start
+    response.stream.write('the start')
+    response.stream.close
   end
 end

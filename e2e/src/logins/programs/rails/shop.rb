@@ -16,6 +16,7 @@ end
 require 'redis'
 require 'redis-actionpack' if SESSION_STORE.include?(':redis_store')
 if HAS_LOGINS
+  require 'action_cable/engine'
   ENV['BUNDLE_GEMFILE'] ? Bundler.require : require('holdfast/logins')
 elsif SESSION_STORE.include?('Holdfast')
   require 'holdfast/session_cache'
@@ -41,12 +42,22 @@ class Shop < Rails::Application
     config.holdfast_logins.url = 'memory://' if ENV['LOGINS_URL'] == 'memory://'
     config.holdfast_logins.limit = ENV['LIMIT'].presence&.to_i
     config.holdfast_logins.lifetime = ENV['MAX_AGE_S'].presence&.to_i&.seconds
+    config.holdfast_logins.addresses = false if ENV['ADDRESSES'] == '0'
+    config.action_cable.cable = { 'adapter' => 'async' }
+    config.action_cable.logger = Logger.new(nil)
+    config.action_cable.connection_class = -> { NamingConnection }
+    if ENV['TENANT'].present?
+      require_relative 'apartment'
+      instance_eval(File.read('tenants.rb'))
+      config.holdfast_logins.limit = ->(_user) { ENV['LIMIT'].presence&.to_i }
+    end
   end
 
   config.after_initialize do
     require_relative 'pages'
     require_relative ENV['DEVISE'] ? 'devise_logins' : 'hand_made_logins'
     require './devices_controller' if HAS_LOGINS
+    require_relative 'cable' if HAS_LOGINS
   end
   config.paths['config/routes.rb'] = File.expand_path('routes.rb', __dir__)
 end

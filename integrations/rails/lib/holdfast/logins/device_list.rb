@@ -4,8 +4,9 @@ module Holdfast
   module Logins
     # One of a user's logins. Its ID is no credential. Browsers supply `agent`, so never mark it as safe HTML.
     # `count` is the number of pending logins, or of machines, with this agent and address.
+    # `address` is that of the login, and `addresses` has the latest ones, the newest first.
     Device = Struct.new(:id, :name, :agent, :address, :created_at, :last_used_at, :current, :pending, :machine,
-                        :count, keyword_init: true) do # rubocop:disable Lint/StructNewOverride
+                        :count, :addresses, keyword_init: true) do # rubocop:disable Lint/StructNewOverride
       def current? = current
       def impersonation? = id.start_with?('i')
 
@@ -42,11 +43,12 @@ module Holdfast
       private
 
       def device(row, current_id)
-        key, created_ms, used_ms, value, label, state = row
+        key, created_ms, used_ms, value, label, state, addresses = row
         id = key[-32..]
         agent, address = parse(value).values_at('agent', 'address').map(&:to_s)
         Device.new(id:, name: label.to_s, agent:, address:, created_at: time(created_ms), last_used_at: time(used_ms),
-                   current: id == current_id, pending: state == 'pending', machine: state == 'machine', count: 1)
+                   current: id == current_id, pending: state == 'pending', machine: state == 'machine', count: 1,
+                   addresses: addresses.presence || [*address.presence])
       end
 
       def time(milliseconds) = Time.zone.at(milliseconds / 1000r)

@@ -1,28 +1,53 @@
 # frozen_string_literal: true
 
+require 'devise/models/database_authenticatable'
 require 'devise/strategies/rememberable'
+require_relative 'account_changes'
+require_relative 'devise_proof'
 require_relative 'devise_scope'
 
 module Holdfast
   module Logins
-    # Connects Devise to the guards. Warden's callbacks would not do: they run after it has cached the user, some
-    # callers skip them, and they can refuse only by aborting the request.
+    # Connects Devise to the guards, by extending public methods. Warden's callbacks would not do for logins: they run
+    # after it has cached the user, some callers skip them, and they can refuse only by aborting the request.
     module DeviseHooks
       def self.install
-        Warden::SessionSerializer.prepend(Fetch)
-        Warden::Proxy.prepend(SetUser)
-        ::Devise::Strategies::Rememberable.prepend(Resume)
-        ::Devise::Controllers::Rememberable.prepend(Remember)
-        ::Devise::Controllers::SignInOut.prepend(Bypass)
-        ::Devise::Models.prepend(PasswordChange)
-        Warden::Manager.prepend_before_logout do |_user, warden, options|
-          # After a forged request, Devise logs out of an empty substitute for the session, which ends no login.
-          guard(warden.env, options[:scope])&.log_out if warden.session_serializer.stored?(options[:scope])
+        extend_methods(Warden::SessionSerializer, Fetch)
+        extend_methods(Warden::Proxy, SetUser)
+        extend_methods(::Devise::Strategies::Rememberable, Resume)
+        extend_methods(::Devise::Controllers::Rememberable, Remember)
+        extend_methods(::Devise::Controllers::SignInOut, Bypass)
+        extend_methods(::Devise::Models::DatabaseAuthenticatable, DeviseProof::ValidPassword)
+        extend_methods(::Devise::Models, AccountChanges)
+        ActiveSupport.on_load(:active_record) do
+          AccountChanges::BeforeCommit.verify(self, ActiveRecord::ConnectionAdapters::AbstractAdapter)
         end
+        Warden::Manager.prepend_before_logout { |_user, warden, options| log_out(warden, options[:scope]) }
+      end
+
+      # An extension of a method that is gone would never run, and so leave logins unchecked.
+      def self.extend_methods(target, extension)
+        missing = extension.instance_methods.find { |name| !target.method_defined?(name) }
+        return target.prepend(extension) unless missing
+
+        raise ConfigurationError, "Holdfast cannot see the logins of this Devise or Warden, which lacks #{target}" \
+                                  "##{missing}. Upgrade the gem holdfast-logins, or use Devise 4.8 to 5.0."
       end
 
       def self.guard(env, scope)
         Guard.of(env, scope) if ::Devise.mappings.key?(scope&.to_sym)
+      end
+
+      def self.start(env, scope, user, remember_for: nil)
+        guard = Guard.of(env, scope)
+        guard.start(user, remember_for:, authenticated: DeviseProof.authenticated?(env, guard, user))
+      end
+
+      def self.log_out(warden, scope)
+        # After a forged request, Devise logs out of an empty substitute for the session, which ends no login.
+        guard = guard(warden.env, scope) if warden.session_serializer.stored?(scope)
+        # devise_masquerade logs out before it impersonates, and before it returns.
+        DeviseProof.in_controller?(warden.env, 'Devise::MasqueradesController') ? guard&.suspend : guard&.log_out
       end
 
       # A user that comes from the session.
@@ -48,77 +73,45 @@ module Holdfast
           # An error page that asks for the user makes Warden repeat the login that has just failed.
           return if guard&.failed?
 
-          guard&.start(user, remember_for: (user.class.remember_for if user.try(:remember_me)))
+          remember_for = user.class.remember_for if guard && user.try(:remember_me)
+          DeviseHooks.start(env, scope, user, remember_for:) if guard
           super
         end
       end
 
       # A user that comes from the "remember me" cookie. After a refusal, Warden tries its other strategies.
       module Resume
-        private
-
-        def validate(user)
-          super && Guard.of(env, scope).resume(user)
+        def success!(user, *)
+          super if Guard.of(env, scope).resume(user)
         end
       end
 
       # Applications call `remember_me` before a login as well as after it.
       module Remember
         def remember_me(user)
-          unless request.env['devise.skip_storage']
-            Guard.of(request.env, ::Devise::Mapping.find_scope!(user)).remember(user, user.class.remember_for)
-          end
-          super
+          return super if request.env['devise.skip_storage']
+
+          super if Guard.of(request.env, ::Devise::Mapping.find_scope!(user)).remember(user, user.class.remember_for)
         end
       end
 
-      # A login that Warden never sees.
+      # The logins that Warden never sees.
       module Bypass
         def bypass_sign_in(user, scope: nil)
-          Guard.of(request.env, scope || ::Devise::Mapping.find_scope!(user)).start(user)
+          DeviseHooks.start(request.env, scope || ::Devise::Mapping.find_scope!(user), user)
           super
         end
-      end
 
-      # Takes part in a transaction of Active Record. A model's `before_commit` would not do: it runs for only one
-      # instance of each row, and a later save hides what has changed.
-      class BeforeCommit
-        def initialize(&action)
-          @action = action
-        end
-
-        def before_committed!
-          @action&.call
-          @action = nil
-        end
-
-        # A save within another `before_commit` callback comes too late for this one.
-        def committed!(**) = before_committed!
-        def trigger_transactional_callbacks? = false
-        def rolledback!(**) = nil
-      end
-
-      # Ends the user's other logins just before the commit, so that a failure leaves the password as it was.
-      module PasswordChange
-        def self.saved(user)
-          return end_logins(user) unless user.class.respond_to?(:connection_pool)
-
-          ending = BeforeCommit.new { end_logins(user) }
-          user.class.connection_pool.with_connection { |connection| connection.add_transaction_record(ending) }
-        end
-
-        def self.end_logins(user)
-          Logins.settings.devise_scopes_of(user).each do |scope|
-            guard = Middleware.env && Guard.of(Middleware.env, scope.name)
-            guard&.user?(user) ? guard.keep_only_this_device : scope.records.end_all(Login.user_id(user))
+        # Devise skips Warden for the option `bypass`, and for the current user, whose password then confirms the login.
+        def sign_in(user_or_scope, *arguments)
+          user = arguments.grep_v(Hash).last || user_or_scope
+          is_bypassed = arguments.grep(Hash).last&.[](:bypass)
+          env = request.env
+          super.tap do
+            scope = ::Devise::Mapping.find_scope!(user_or_scope)
+            is_confirmed = DeviseProof.password?(env, user) && DeviseHooks.guard(env, scope)&.user?(user)
+            DeviseHooks.start(env, scope, user) if is_bypassed || is_confirmed
           end
-        end
-
-        def devise(*)
-          super
-          return unless respond_to?(:after_update)
-
-          after_update { PasswordChange.saved(self) if try(:saved_change_to_encrypted_password?) }
         end
       end
     end

@@ -4,21 +4,26 @@ module Holdfast
   module Logins
     # One `devise_for` of the routes.
     class DeviseScope < Scope
-      def initialize(name, records, mapping)
-        super(name, records, "warden.user.#{name}.key")
+      def initialize(name, records, config, mapping)
+        super(name, records, config, "warden.user.#{name}.key")
         @mapping = mapping
       end
 
       def session_keys = [*super, "warden.user.#{name}.session"]
       def model = @mapping.to
+      def kind = model.try(:base_class) || model
+      def removal_reason = 'application'
       def cookie_name = "#{remember_key}_holdfast"
       def cookie_options = super.merge(rememberable_options.except(:key))
       def remembered?(request) = request.cookie_jar[remember_key].present?
 
-      # Needs no query. A model may serialize itself differently, so the ID is compared again when Warden loads it.
+      def account_in(session) = (model.serialize_from_session(*session[@session_key]) if logged_in?(session))
+
+      # Usually needs no query. The ID is compared again when Warden loads the user, who may then be another one.
       def user_in(session)
         return unless logged_in?(session)
         return session[field].last.first if session[field]
+        return account_in(session)&.then { |account| id_of(account) } if @config.user
 
         key = Array(session[@session_key]).first
         Login.user_id(key.first) if key.is_a?(Array) && key.one?
@@ -38,6 +43,13 @@ module Holdfast
       end
 
       private
+
+      def argument(account)
+        return account if account.respond_to?(:to_key)
+
+        model.to_adapter.get(account) ||
+          raise(ArgumentError, "Holdfast finds no #{model} #{account.inspect} for the setting `user`. Pass the model.")
+      end
 
       def rememberable_options = model.try(:rememberable_options) || {}
       def remember_key = rememberable_options.fetch(:key, "remember_#{name}_token")

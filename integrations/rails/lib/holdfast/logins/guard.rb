@@ -3,24 +3,21 @@
 module Holdfast
   module Logins
     # The login of one scope in one request. A controller gets it from `holdfast_logins`.
+    #
+    # `@login` is in the session. `@suspended` has left the session but keeps its records, as an administrator's login
+    # may during an impersonation. `@ended` was admitted, and then found to be gone.
     class Guard
-      # Controller tests keep their environment between requests, except for keys that begin like these.
-      ENV_KEY = 'rack.request.holdfast_logins'
-      FAILURE_KEY = 'rack.request.holdfast_failure'
       RECENT_S = 600
-      # For a session without `expire_after`, which Rails would accept for ever.
-      DEFAULT_IDLE_S = 30 * 86_400
 
-      def self.of(env, name)
-        scope = Logins.settings.scope(name)
-        guard = (env[ENV_KEY] ||= {})[scope.name] ||= new(ActionDispatch::Request.new(env), scope)
-        guard.tap(&:check_once)
-      end
+      def self.of(env, name) = Guards.of(env)[name]
 
-      def initialize(request, scope)
+      def initialize(request, scope, guards)
         @request = request
         @scope = scope
+        @guards = guards
         @records = scope.records
+        @state = SessionState.new(request, scope)
+        @remember_for = {}
       end
 
       # The user's devices, oldest first.
@@ -29,14 +26,14 @@ module Holdfast
       # Returns false if the user has no such device.
       def end_device(id)
         require_recent
-        refuse_running unless @records.check(login)
+        check_again
         @records.end_device(login, id).tap { leave if id == @records.id_of(login) }
       end
 
       # Also ends all copies of this device's cookies. Returns the number of other devices.
-      def end_other_devices
+      def end_other_devices(reason: 'other-device')
         require_recent
-        keep_only_this_device
+        keep_only_this_device(reason)
       end
 
       # Allows ending devices for ten minutes. Call it after checking the user's password.
@@ -49,145 +46,219 @@ module Holdfast
       end
 
       # Records a login, by default that of the user whom the application has just put into the session.
-      def start(user = nil, remember_for: nil)
-        raise failure if failed?
+      # `authenticated` says that this request has verified that user's credentials, so it is no impersonation.
+      def start(user = nil, remember_for: nil, authenticated: false)
+        raise @guards.failure if failed?
 
         failing do
-          id = user ? Login.user_id(user) : @scope.user_in(session)
-          raise ConfigurationError, "Set session[:#{@scope.session_keys.first}] before calling start." unless id
+          account = user || @scope.account_in(session)
+          raise ConfigurationError, "Set session[:#{@scope.session_keys.first}] before calling start." unless account
 
-          remember_for ||= @remembering&.[](id)
-          idle = [session_idle, remember_for.to_i].max
-          keep(@records.start(@login || @ended, id, idle, agent: @request.user_agent, address:, machine: @is_machine))
-          write_cookie if remember_for
+          id = @scope.id_of(account)
+          @remember_for[id] = remember_for if remember_for
+          idle = [@state.idle, @remember_for[id].to_i].max
+          keep(authenticated ? start_authenticated(account, id, idle) : start_without_proof(account, id, idle))
+          @state.write_cookie(@login) if @remember_for[id]
+          nil
         end
       end
 
       # Logs in a user whose "remember me" cookie the application has verified. Returns false if the device has ended.
       def resume(user)
         return false if failed?
+
+        @is_resumed = true
         return true if user?(user) && @scope.logged_in?(session)
 
-        remembered = Login.restore(read_cookie, failing { Login.user_id(user) })
-        unless check(remembered)
+        unless check(@state.read_cookie(id_of(user)))
           # The session is a guest's, and may hold the CSRF token of a form that is half rendered.
-          delete_cookies
+          @state.delete_cookies
           return false
         end
         @scope.resume(session, user)
-        write_cookie if @login.secrets.any?
+        @state.write_cookie(@login) if @login.secrets.any?
         true
       end
 
       # Ends this device's login at once. Otherwise that happens after a request that removes it from the session.
-      def log_out
-        # If the login had already ended, then logging in again must not carry a running request past that deletion.
-        @ended = @login if @login && !@records.finish(@login)
-        @login = nil
-        @scope.session_keys.each { |key| session.delete(key) }
-        cookies.delete(@scope.cookie_name, @scope.cookie_options)
-        nil
-      end
+      def log_out = finish('logout')
 
-      # The remaining public methods are for the gem's hooks.
+      # The remaining public methods are for the gem's hooks, and for the other scopes' guards.
 
-      def failed? = !failure.nil?
-      def user?(user) = @login&.user == Login.user_id(user)
+      attr_reader :scope
+
+      def current = @login
+      def admitted = @login || @suspended || @ended
+      def failed? = !@guards.failure.nil?
+      def refused? = @is_refused
+      def resumed? = @is_resumed
+      def user?(user) = !@login.nil? && @login.user == id_of(user)
+      def drop_empty_session = @state.drop_if_empty
       def inspect = "#<#{self.class} #{@scope.name}>"
 
       def check_once
         return if @is_checked
 
         @is_checked = true
-        user = failing { @scope.user_in(session) }
-        admit(user) if user
+        # This loads the session, whose errors are not the gem's to handle.
+        return unless @scope.logged_in?(session)
+
+        id = failing { @scope.user_in(session) }
+        admit_id(id) if id
       end
 
       # Whether the session's login of this user is valid. Otherwise it is refused.
-      def admit(user)
-        return true if user?(user) || check(Login.restore(session[@scope.field], Login.user_id(user)))
-
-        refuse
-        false
-      end
+      def admit(user) = admit_id(id_of(user))
 
       # The framework has rejected the session's user, as after a change of the password.
       def drop
         @login = nil
       end
 
-      def remember(user, duration)
-        @remembering = { Login.user_id(user) => duration }
-        return unless user?(user)
-
-        keep(failing { @records.prolong(@login, duration) })
-        write_cookie
+      # Logs out for an impersonation or a return that follows in this request, and which decides about the records.
+      def suspend
+        @suspended = @login || @suspended
+        @login = nil
+        @state.delete
       end
 
-      def keep_only_this_device
+      # Returns false if the login must not outlast the session.
+      def remember(user, duration)
+        @remember_for[id_of(user)] = duration
+        return true unless user?(user)
+        return false if @login.across_scopes?
+
+        keep(failing { @records.prolong(@login, duration) })
+        @state.write_cookie(@login)
+        true
+      end
+
+      def keep_only_this_device(reason)
+        # Renaming a record checks only that one.
+        check_again if login.impersonation?
         keep(@records.renew(login) || refuse_running)
-        write_cookie if cookies[@scope.cookie_name] || @scope.remembered?(@request)
-        @records.end_others(@login)
+        @state.write_cookie(@login) if @state.remembered?
+        @records.end_others(@login, reason)
+      end
+
+      # A guest's account may be deleted just before or after the login that replaces it, which must not depend on it.
+      def account_deleted(id)
+        return finish('account-deleted') if @login&.user == id && !@login.impersonation?
+
+        start(@newcomer, authenticated: true) if @newcomer && @login&.claims&.map(&:user) == [id, id_of(@newcomer)]
       end
 
       # Follows what the application has done to the session, as by `reset_session`.
-      def settle
-        return if @login.nil? || @request.session_options[:skip]
+      def follow_session
+        return if @login.nil?
 
-        if !@scope.logged_in?(session)
-          log_out unless @scope.remembered?(@request)
-        elsif session[@scope.field].nil? && @scope.user_in(session) == @login.user
-          keep(@login)
+        if @scope.logged_in?(session)
+          keep(@login) if session[@scope.field].nil? && @scope.user_in(session) == @login.user
+        elsif !remembered?(@login)
+          @removal_reason = @scope.removal_reason
+          suspend
         end
+      end
+
+      def end_suspended
+        return if @suspended.nil? || @guards.require?(self, @suspended) || remembered?(@suspended)
+
+        @records.finish(@suspended, reason_for(@suspended, @removal_reason || 'logout'))
+      end
+
+      protected
+
+      # Whether this scope's part of another scope's impersonation exists.
+      def exists?(required) = @login&.include?(required) || @records.check(required, @state.idle, address)
+
+      # Lets the administrator return to a login that only an impersonation has kept.
+      def keep_for_return(required)
+        @suspended = required unless admitted
       end
 
       private
 
       def session = @request.session
-      def failure = @request.env[FAILURE_KEY]
-      def cookies = @request.cookie_jar
-      def login = @login || raise(failure || NotLoggedInError.new('The request has no login.'))
-      def session_idle = (@request.session_options[:expire_after] || DEFAULT_IDLE_S).to_i
+      def login = @login || raise(@guards.failure || NotLoggedInError.new('The request has no login.'))
+      def id_of(user) = failing { @scope.id_of(user) }
+      def client = Client.new(@request.user_agent, address)
+      def remembered?(login) = !login.across_scopes? && @scope.remembered?(@request)
+      def reason_for(login, usual) = @guards.impersonator_stays?(login) ? 'impersonation-end' : usual
 
       def address
-        @request.remote_ip
+        @request.remote_ip if Logins.settings.addresses?
       rescue ActionDispatch::RemoteIp::IpSpoofAttackError, ArgumentError
-        ''
+        nil
       end
 
-      def set_session_option(name, value)
-        # Controller tests have frozen options.
-        @request.session_options[name] = value unless @request.session_options.frozen?
+      def start_authenticated(account, id, idle)
+        earlier = @login || @suspended
+        return repeat(earlier, id, idle).confirmed if earlier&.claims&.first&.user == id
+
+        if earlier
+          @records.finish(earlier, 'replaced')
+          @state.delete_cookies unless @remember_for[id]
+        end
+        start_device(account, id, idle)
+      end
+
+      # The request may be anybody's who is logged in, so another user's login depends on theirs.
+      def start_without_proof(account, id, idle)
+        earlier = admitted
+        return repeat(earlier, id, idle) if earlier&.up_to(id)
+
+        required = @guards.impersonators(self, id)
+        return start_device(account, id, idle) if earlier.nil? && required.empty?
+
+        @newcomer = account
+        @records.impersonate(earlier, required, id, idle, client)
+      end
+
+      def start_device(account, id, idle)
+        @ended = nil
+        @records.start(id, idle, client, limit: @scope.limit_of(account), machine: @is_machine)
+      end
+
+      def repeat(earlier, id, idle)
+        kept = @records.prolong(@records.cut(earlier, earlier.up_to(id)), idle)
+        earlier.equal?(@suspended) ? kept.unconfirmed : kept
+      end
+
+      def finish(reason)
+        # If the login had already ended, then logging in again must not carry a running request past that deletion.
+        @ended = @login if @login && !@records.finish(@login, reason_for(@login, reason))
+        @login = nil
+        @state.delete
+        nil
+      end
+
+      def admit_id(id)
+        return true if @login&.user == id || check(@state.read(id))
+
+        refuse
+        false
       end
 
       def check(claimed)
-        checked = failing { @records.check(claimed, session_idle) }
+        checked = failing do
+          own = @records.check(claimed, @state.idle, address)
+          own if own && @guards.required_exist?(own) { |guard, required| guard.exists?(required) }
+        end
         checked ? keep(checked) : log_refusal(claimed)
+        checked&.required&.each { |name, required| @guards[name].keep_for_return(required) }
         !checked.nil?
+      end
+
+      def check_again
+        refuse_running unless @records.check(login)
+        refuse_running unless @guards.required_exist?(login) { |guard, required| guard.scope.records.check(required) }
       end
 
       def keep(login)
         @login = login
-        stored = session[@scope.field]
-        set_session_option(:renew, true) if (login.secrets - Array(stored).flatten).any?
-        session[@scope.field] = login.dump unless stored == login.dump
+        @suspended = nil
+        @state.write(login)
         nil
-      end
-
-      def read_cookie
-        JSON.parse(cookies.encrypted[@scope.cookie_name] || '[]')
-      end
-
-      def write_cookie
-        expires = [@login.claims.last.ttl_ms / 1000, session_idle].max.seconds.from_now
-        value = JSON.generate(@login.unconfirmed.dump)
-        cookies.encrypted[@scope.cookie_name] = @scope.cookie_options.merge(value:, expires:, httponly: true)
-        nil
-      end
-
-      def delete_cookies
-        cookies.delete(@scope.cookie_name, @scope.cookie_options)
-        @scope.forget_cookie(@request)
       end
 
       def require_recent
@@ -204,14 +275,9 @@ module Holdfast
                           'the gem, or the application logged the user in without calling holdfast_logins.start.')
       end
 
-      # Other scopes keep their logins, and a form that is already open keeps its CSRF token.
       def refuse
-        others = Logins.settings.scopes.flat_map(&:session_keys) - @scope.session_keys
-        kept = session.to_hash.slice('_csrf_token', *others)
-        session.clear
-        session.update(kept)
-        set_session_option(:renew, true)
-        delete_cookies
+        @state.empty
+        @is_refused = true
         @login = nil
       end
 
@@ -231,12 +297,10 @@ module Holdfast
       # After an error, the request has no user, and its session is not saved, even if the application rescues it.
       def failing
         yield
-      rescue Error, TypeError => e
-        @request.env[FAILURE_KEY] = e
+      rescue StandardError => e
+        @guards.failure = e
         @login = nil
-        session.clear
-        set_session_option(:skip, true)
-        set_session_option(:renew, false)
+        @state.discard
         @scope.forget_user(@request)
         raise
       end

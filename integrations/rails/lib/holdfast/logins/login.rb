@@ -3,11 +3,19 @@
 module Holdfast
   module Logins
     # Refers to one login record. A login from before the gem has no secret, and relies on the transition record.
-    Claim = Struct.new(:user, :secret, :ttl_ms, :authenticated_at)
+    #
+    # An impersonation from other scopes is preceded by a claim that stands for its administrators, with a record and a
+    # made-up user of its own. Its `required` maps those scopes to their logins. A claim's position decides its record's
+    # letter, also in 0.10.0, so the impersonation's claim cannot be the first one.
+    Claim = Struct.new(:user, :secret, :ttl_ms, :authenticated_at, :required) do
+      def impersonator? = user.start_with?(Login::IMPERSONATOR)
+    end
 
     # What a session holds about its login: the claim to a device's record, followed by one for each impersonation.
     # The login needs all these records.
     class Login
+      IMPERSONATOR = 'holdfast-impersonator:'
+
       attr_reader :claims
 
       # Takes a model or its ID. It refuses other types of ID, whose text could be the same for all users.
@@ -19,9 +27,18 @@ module Holdfast
         raise TypeError, "A user's ID must be a non-empty string or an integer, but this is a #{id.class}."
       end
 
-      # Returns this user's part of what `dump` returned, or else a login without a secret.
-      def self.restore(stored, user)
-        new(Array(stored).map { |fields| Claim.new(*fields) }).up_to(user) || new([Claim.new(user, nil, 0, 0)])
+      # Takes what `dump` and `dump_required` returned.
+      def self.load(stored, required)
+        new(Array(stored).zip(Array(required)).map do |fields, logins|
+          Claim.new(*fields).tap do |claim|
+            claim.required = logins&.to_h { |scope, *dumps| [scope.to_sym, load(*dumps)] } if claim.impersonator?
+          end
+        end)
+      end
+
+      # Returns this user's part of a stored login, or else a login without a secret.
+      def self.restore(stored, user, required = nil)
+        load(stored, required).up_to(user) || new([Claim.new(user, nil, 0, 0)])
       end
 
       def initialize(claims, is_new: false)
@@ -32,15 +49,42 @@ module Holdfast
       # Whether the running request has created the device's record. That is not stored.
       def new? = @is_new
 
-      def dump = claims.map(&:to_a)
+      def dump = claims.map { |claim| claim.to_a.first(4) }
       def user = claims.last.user
       def secrets = claims.filter_map(&:secret)
+      def impersonation? = claims.many?
+      def across_scopes? = claims.any?(&:impersonator?)
       def inspect = "#<#{self.class} #{user}>"
+
+      def dump_required
+        return unless across_scopes?
+
+        claims.map { |claim| claim.required&.map { |scope, login| [scope.to_s, login.dump, login.dump_required] } }
+      end
+
+      # Pairs of another scope's name and its login, on whose records this login depends, also indirectly.
+      def required
+        claims.flat_map { |claim| claim.required.to_a }.flat_map { |pair| [pair, *pair.last.required] }
+      end
+
+      # A refusal by 0.10.0 in one scope drops what another scope's impersonation requires.
+      def complete? = claims.none? { |claim| claim.impersonator? && claim.required.nil? }
+
+      # Whether this login has all of the other one's records.
+      def include?(other)
+        other.claims.zip(claims).all? { |its, own| its.user == own&.user && its.secret == own.secret }
+      end
 
       # Drops the impersonations that followed this user's login. Returns nil if the user has no part in it.
       def up_to(user)
         index = claims.index { |claim| claim.user == user }
         Login.new(claims[..index], is_new: new?) if index
+      end
+
+      # Drops an impersonation whose administrators are among these logins. Returns nil if nothing is left.
+      def without_impersonation_by(logins)
+        kept = claims.take_while { |claim| !claim.required&.all? { |scope, login| logins[scope]&.include?(login) } }
+        Login.new(kept, is_new: new?) if kept.any?
       end
 
       def with_secret(secret) = with_last(:secret, secret)

@@ -8,9 +8,11 @@ module Holdfast
     # The stand-in for `Server` in tests and development. It admits every login that it has not ended itself, so that
     # test helpers work and a restart logs nobody out.
     class Memory
-      Entry = Struct.new(:user, :value, :created_ms, :used_ms, :ends_ms, :state, :record)
+      Entry = Struct.new(:user, :value, :created_ms, :used_ms, :ends_ms, :state, :record, :addresses, :moved_ms)
       # A user's pending logins and machines together.
       NON_DEVICES_MAX = 100
+      ADDRESSES_MAX = 3
+      ADDRESS_INTERVAL_MS = 60_000
       TRANSITION_KEY = /login:t\h{31}\z/
 
       def initialize
@@ -31,7 +33,13 @@ module Holdfast
 
       def check(checks)
         @monitor.synchronize do
-          checks.all? { |key, user, ttl_ms| admit(key, user).tap { |exists| promote(key) if exists && !ttl_ms } }
+          checks.all? do |key, user, ttl_ms, address|
+            next false unless admit(key, user)
+
+            promote(key) unless ttl_ms
+            add_address(@entries[key], address) if address
+            true
+          end
         end
       end
 
@@ -44,20 +52,21 @@ module Holdfast
         end
       end
 
-      def delete(key)
+      def delete(key, _reason = nil)
         @monitor.synchronize do
           @entries.delete(key)
           TRANSITION_KEY.match?(key) || !@ended.add?(key).nil?
         end
       end
 
-      def delete_user(user, prefix, except = nil)
+      def delete_user(user, prefix, _reason, except = nil)
         @monitor.synchronize { (entries(user, prefix).keys - [except]).count { |key| delete(key) } }
       end
 
       def list(user, prefix)
         rows = @monitor.synchronize { entries(user, prefix) }
-        rows.map { |key, one| [key, one.created_ms, one.used_ms, one.value, nil, one.state] }.sort_by(&:second)
+        rows.map { |key, one| [key, one.created_ms, one.used_ms, one.value, nil, one.state, one.addresses] }
+            .sort_by(&:second)
       end
 
       def set?(key) = @markers.include?(key)
@@ -69,7 +78,15 @@ module Holdfast
 
       def entry(user, record = nil)
         ends_ms = now_ms + (record&.lifetime_ms || Float::INFINITY)
-        Entry.new(user, record&.value || '{}', now_ms, now_ms, ends_ms, record&.state, record)
+        Entry.new(user, record&.value || '{}', now_ms, now_ms, ends_ms, record&.state, record,
+                  [*record&.address.presence], 0)
+      end
+
+      def add_address(entry, address)
+        return if entry.addresses.include?(address) || now_ms - entry.moved_ms < ADDRESS_INTERVAL_MS
+
+        entry.addresses = [address, *entry.addresses].first(ADDRESSES_MAX)
+        entry.moved_ms = now_ms
       end
 
       def entries(user, prefix)

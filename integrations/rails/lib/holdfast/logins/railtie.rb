@@ -5,17 +5,6 @@ require 'action_dispatch/railtie'
 
 module Holdfast
   module Logins
-    # Checks the logins whenever a session is loaded. A middleware that loaded every session would add a cookie to
-    # responses that use none, and which a shared cache may store.
-    module CheckedSession
-      private
-
-      def load!
-        super
-        Logins.settings.scopes.each { |scope| Guard.of(@req.env, scope.name) }
-      end
-    end
-
     # Lets the guards see the session before Rails saves it, and lets a model find the request.
     class Middleware
       def self.env = Thread.current[:holdfast_logins_env]
@@ -31,8 +20,10 @@ module Holdfast
           raise ConfigurationError, 'Holdfast sees no login: the routes have no devise_for, and ' \
                                     'config.holdfast_logins.session_keys is not set.'
         end
+        # Action Cable connects in a thread of its own, which must not read the session while this one checks it.
+        env['rack.session']&.empty? if env['HTTP_UPGRADE']
         @app.call(env).tap do
-          env[Guard::ENV_KEY]&.values&.each(&:settle)
+          env[Guards::ENV_KEY]&.settle
           Logins.settings.unseen_logins.report(env['rack.session'])
         end
       ensure
@@ -56,12 +47,7 @@ module Holdfast
       )
 
       initializer 'holdfast_logins.hooks' do |app|
-        require 'action_dispatch/middleware/session/abstract_store'
-        unless ActionDispatch::Request::Session.private_method_defined?(:load!)
-          raise ConfigurationError, "Holdfast cannot check the sessions of Rails #{Rails.version}. Upgrade its gem."
-        end
-
-        ActionDispatch::Request::Session.prepend(CheckedSession)
+        CheckedSession.install
         app.middleware.insert_before(Rack::Head, Middleware)
         ActiveSupport.on_load(:action_controller) do
           include Controller

@@ -3,8 +3,11 @@
 module Holdfast
   module Logins
     # The state is 'pending', 'machine' or nil.
-    NewRecord = Struct.new(:key, :user, :value, :ttl_ms, :lifetime_ms, :limit, :limit_prefix, :agent, :state,
-                           keyword_init: true)
+    NewRecord = Struct.new(:key, :user, :value, :ttl_ms, :lifetime_ms, :limit, :limit_prefix, :agent, :address,
+                           :state, keyword_init: true)
+
+    # What a request tells about its browser.
+    Client = Struct.new(:agent, :address)
 
     # The login records of one scope, and the rules for them that need no request.
     class Records
@@ -14,20 +17,20 @@ module Holdfast
       TRANSITION_BATCH = 500
       DEVICE_ID = /\A[dit][0-9a-f]{31}\z/
 
-      def initialize(store, prefix, limit:, lifetime:)
+      def initialize(store, prefix, lifetime:)
         @store = store
         @marker = "#{prefix}transition"
         @prefix = "#{prefix}login:"
-        @limit = limit
         @lifetime_ms = lifetime && (lifetime.to_f * 1000).ceil
       end
 
       # Returns the login if all its records exist. They then last for at least `idle` seconds without a request.
-      def check(login, idle = 0)
+      def check(login, idle = 0, address = nil)
         lasting = login.lasting(ttl_ms(idle))
         checks = keys(login).zip(login.claims, lasting.claims).map do |key, before, after|
           # With a TTL, the check of a new record does not count as the browser's return.
-          [key, after.user, (after.ttl_ms if after.ttl_ms > before.ttl_ms || login.new?)]
+          ttl = after.ttl_ms if after.ttl_ms > before.ttl_ms || login.new?
+          [key, after.user, ttl, (address.presence if after.secret && !after.impersonator?)]
         end
         lasting if @store.check(checks)
       end
@@ -37,31 +40,35 @@ module Holdfast
         login.lasting(ttl_ms(idle)).dump == login.dump ? login : check(login, idle) || login
       end
 
-      # Logs the user in, in a request that has been `admitted` with that login, or is anonymous.
-      def start(admitted, user, idle, agent:, address:, machine: false)
-        if (repeated = admitted&.up_to(user))
-          impersonations = keys(admitted).drop(repeated.claims.size).each { |key| @store.delete(key) }
-          return prolong(impersonations.any? ? repeated.unconfirmed : repeated, idle)
-        end
+      # Starts a login that depends on no other.
+      def start(user, idle, client, limit:, machine:)
+        login = Login.new([Claim.new(user, new_secret, ttl_ms(idle), Time.now.to_i)], is_new: true)
+        create(login, client, state: machine ? 'machine' : 'pending', limit: (limit unless machine))
+      end
 
-        # The password may not have been the new user's, so a change of the user counts as an impersonation.
-        earlier = admitted ? prolong(admitted, idle).claims : []
-        claim = Claim.new(user, new_secret, ttl_ms(idle), admitted ? 0 : Time.now.to_i)
-        login = Login.new([*earlier, claim], is_new: admitted.nil? || admitted.new?)
-        state = machine ? 'machine' : 'pending' unless admitted
-        agent = clean(agent)
-        record = NewRecord.new(key: keys(login).last, user:, value: value(agent, clean(address)), agent:,
-                               ttl_ms: ttl_ms(idle), lifetime_ms: @lifetime_ms, state:,
-                               limit: (@limit unless admitted || machine), limit_prefix: "#{@prefix}d")
-        @store.create([record])
-        login
+      # Adds an impersonation to the `earlier` login, if any. `required` has the logins of other scopes.
+      def impersonate(earlier, required, user, idle, client)
+        login = required.any? ? cut(earlier, earlier&.without_impersonation_by(required)) : earlier
+        login = login ? prolong(login, idle) : Login.new([])
+        if required.any?
+          names = required.map { |scope, other| "#{scope}:#{other.user}" }.join(',')
+          login = create(extended(login, Login::IMPERSONATOR + names, idle, required), Client.new)
+        end
+        create(extended(login, user, idle), client)
+      end
+
+      # Ends the impersonations that follow the `kept` part of a login, and returns that part.
+      def cut(login, kept)
+        ended = login ? keys(login).drop(kept&.claims&.size || 0) : []
+        ended.each { |key| @store.delete(key, 'impersonation-end') }
+        ended.any? ? kept&.unconfirmed : kept
       end
 
       # Logs out. Returns false if somebody else had already ended the login.
-      def finish(login)
+      def finish(login, reason)
         # The end of an impersonation ends none of the target's devices, so it leaves their earlier logins alone.
         transitions = [key('t', login.claims.first.user)]
-        existed = (transitions | keys(login)).to_h { |key| [key, @store.delete(key)] }
+        existed = (transitions | keys(login)).to_h { |key| [key, @store.delete(key, reason)] }
         existed.values_at(*keys(login)).all?
       end
 
@@ -73,36 +80,37 @@ module Holdfast
         return false unless id.is_a?(String) && DEVICE_ID.match?(id.b)
 
         transition = key('t', login.user)
-        had_transition = @store.delete(transition)
+        had_transition = @store.delete(transition, 'other-device')
         return had_transition if @prefix + id == transition
 
-        list(login.user, login).ids_with(id).map { |one| @store.delete(@prefix + one) }.any?
+        list(login.user, login).ids_with(id).map { |one| @store.delete(@prefix + one, 'other-device') }.any?
       end
 
       # Moves the record to a new secret, which ends every copy of this device's cookies. Returns nil if it is gone.
       def renew(login)
-        return unless login.claims.one? || check(login)
-
         renewed = login.with_secret(new_secret)
         renewed if @store.rename(keys(login).last, keys(renewed).last, login.user)
       end
 
-      def end_others(login) = @store.delete_user(login.user, @prefix, keys(login).last)
-      def end_all(user) = @store.delete_user(user, @prefix)
+      def end_others(login, reason) = @store.delete_user(login.user, @prefix, reason, keys(login).last)
+      def end_all(user, reason) = @store.delete_user(user, @prefix, reason)
 
       # Creates the transition record of each user, and returns their number.
-      def create_transition(users, lifetime)
-        raise Error, 'The transition has already run. A second run would revive ended logins.' if @store.set?(@marker)
+      def create_transition(users, lifetime, tenant = nil)
+        marker = [@marker, *tenant].join(':')
+        if [@marker, marker].uniq.any? { |key| @store.set?(key) }
+          raise Error, 'The transition has already run. A second run would revive ended logins.'
+        end
 
         ms = (lifetime.to_f * 1000).ceil
         count = users.each_slice(TRANSITION_BATCH).sum do |batch|
-          records = batch.map { |user| Login.user_id(user) }.map do |user|
+          records = batch.map do |user|
             NewRecord.new(key: key('t', user), user:, value: value('', ''), ttl_ms: ms, lifetime_ms: ms)
           end
           @store.create(records)
           records.size
         end
-        @store.set(@marker) if count.positive?
+        @store.set(marker) if count.positive?
         count
       end
 
@@ -113,6 +121,20 @@ module Holdfast
       def ttl_ms(idle) = (idle.to_f * 1000 * TTL_MARGIN).ceil
       def list(user, current) = DeviceList.new(@store.list(user, @prefix), current && id_of(current))
       def value(agent, address) = JSON.generate({ agent:, address: })
+
+      def extended(login, user, idle, required = nil)
+        Login.new([*login.claims, Claim.new(user, new_secret, ttl_ms(idle), 0, required)], is_new: login.new?)
+      end
+
+      # Creates the record of the login's last claim, and returns the login.
+      def create(login, client, **options)
+        agent = clean(client.agent)
+        address = clean(client.address)
+        @store.create([NewRecord.new(key: keys(login).last, user: login.user, value: value(agent, address), agent:,
+                                     address:, ttl_ms: login.claims.last.ttl_ms, lifetime_ms: @lifetime_ms,
+                                     limit_prefix: "#{@prefix}d", **options)])
+        login
+      end
 
       def keys(login)
         login.claims.each_with_index.map do |claim, index|

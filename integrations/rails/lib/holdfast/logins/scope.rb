@@ -6,17 +6,37 @@ module Holdfast
     class Scope
       attr_reader :name, :records
 
-      def initialize(name, records, session_key)
+      # `config` has the application's functions `user` and `limit`.
+      def initialize(name, records, config, session_key)
         @name = name
         @records = records
+        @config = config
         @session_key = session_key.to_s
       end
 
-      # The session's key for the gem's own part of a login.
+      # The session's keys for the gem's own part of a login: its claims, and what it requires of other scopes.
       def field = "holdfast.#{name}.login"
-      def session_keys = [@session_key, field]
+      def required_field = "holdfast.#{name}.required"
+      def session_keys = [@session_key, field, required_field]
       def logged_in?(session) = !session[@session_key].nil?
-      def user_in(session) = (Login.user_id(session[@session_key]) if logged_in?(session))
+      def account_in(session) = session[@session_key]
+      def user_in(session) = (id_of(account_in(session)) if logged_in?(session))
+
+      # Equal IDs are the same user only in scopes of the same kind.
+      def kind = name
+
+      # The user of an account's records. Takes a model or its ID.
+      def id_of(account) = Login.user_id(@config.user ? @config.user.call(argument(account)) : account)
+
+      def limit_of(account)
+        limit = @config.limit.respond_to?(:call) ? @config.limit.call(argument(account)) : @config.limit
+        return limit if Settings.limit?(limit)
+
+        raise ConfigurationError, 'config.holdfast_logins.limit must return a positive integer, or nil.'
+      end
+
+      # Why a login ends that the application removes from the session.
+      def removal_reason = 'logout'
       def model = ENV.fetch('MODEL') { name.to_s.camelize }.constantize
       def cookie_name = "remember_#{name}_holdfast"
       def cookie_options = Rails.configuration.session_options.slice(:path, :domain, :secure)
@@ -32,6 +52,11 @@ module Holdfast
       # Makes the framework forget what it has cached about the user, or deletes its "remember me" cookie.
       def forget_user(_request) = nil
       def forget_cookie(_request) = nil
+
+      private
+
+      # What the application's functions get. The session has only the ID.
+      def argument(account) = Login.user_id(account)
     end
   end
 end

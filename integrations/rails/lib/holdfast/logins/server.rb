@@ -6,6 +6,10 @@ module Holdfast
     class Server
       # Longer than a proxy waits for a leader, so that a failover is a delay and no error.
       TIMEOUT_S = 10
+      # How a proxy of 0.10.0 refuses a newer command or option. It has then done nothing.
+      OLD_PROXY_ERROR = /ERR (syntax error|unknown command)/
+      # For this long after such a refusal, checks and endings take the older form at once.
+      OLD_PROXY_S = 60
 
       # Opens no connection yet.
       def self.at(url)
@@ -22,27 +26,37 @@ module Holdfast
         @connect = connect
         @idle = []
         @mutex = Mutex.new
+        @old_proxy_until = 0
       end
 
       def create(records)
-        logins, others = records.partition(&:state)
-        logins.each { |record| call_with_option(create_command(record), record.state.upcase) }
-        call_all(others.map { |record| create_command(record) }) if others.any?
+        older = records.map { |record| create_command(record) }
+        newer = records.zip(older).map do |record, command|
+          [*command, *record.state&.upcase, *option('ADDRESS', record.address)]
+        end
+        call_newer(newer, older)
       end
 
-      # Whether all the records exist. Each check has a key, a user, and a new TTL or nil.
+      # Whether all the records exist. Each check has a key, a user, a new TTL or nil, and an address or nil.
       def check(checks)
-        call_all(checks.map { |key, user, ttl_ms| ['SESSION.CHECK', key, user, *(['PX', ttl_ms] if ttl_ms)] }).all?(1)
+        older = checks.map { |key, user, ttl_ms| ['SESSION.CHECK', key, user, *option('PX', ttl_ms)] }
+        newer = checks.zip(older).map { |(*, address), command| [*command, *option('ADDRESS', address)] }
+        call_frequent(newer, older).all?(1)
       end
 
       def rename(key, new_key, user) = call('SESSION.RENAME', key, new_key, user) == 1
-      def delete(key) = call('DEL', key) == 1
-      def list(user, prefix) = call_with_option(['SESSION.LIST', user, 'PREFIX', prefix, 'WITHVALUES'], 'WITHSTATE')
+      def delete(key, reason) = call_frequent([['SESSION.END', key, *option('REASON', reason)]], [['DEL', key]]) == [1]
       def set?(key) = call('EXISTS', key) == 1
       def set(key) = call('SET', key, '1')
 
-      def delete_user(user, prefix, except = nil)
-        call('SESSION.DELUSER', user, 'PREFIX', prefix, *(['EXCEPT', except] if except))
+      def list(user, prefix)
+        command = ['SESSION.LIST', user, 'PREFIX', prefix, 'WITHVALUES']
+        call_newer([[*command, 'WITHSTATE', 'WITHADDRESSES']], [command]).first
+      end
+
+      def delete_user(user, prefix, reason, except = nil)
+        command = ['SESSION.DELUSER', user, 'PREFIX', prefix, *option('EXCEPT', except)]
+        call_frequent([[*command, *option('REASON', reason)]], [command]).first
       end
 
       def inspect = "#<#{self.class}>"
@@ -59,18 +73,27 @@ module Holdfast
 
       def call(*command) = with_client { |client| client.call(*command) }
 
-      # A proxy of 0.10.0 refuses the option, and has then done nothing, so this repeats the command without it.
-      def call_with_option(command, option)
-        call(*command, option)
-      rescue ServerError => e
-        e.message.include?('ERR syntax error') ? call(*command) : raise
+      def option(name, value) = value.to_s.empty? ? [] : [name, value.to_s]
+      def now_s = Process.clock_gettime(Process::CLOCK_MONOTONIC)
+
+      # Sends the `older` commands if the proxy does not know the `newer` ones.
+      def call_newer(newer, older)
+        with_client do |client|
+          call_all(client, newer)
+        rescue StandardError => e
+          raise if newer == older || !OLD_PROXY_ERROR.match?(e.message.b)
+
+          call_all(client, older).tap { @old_proxy_until = now_s + OLD_PROXY_S }
+        end
       end
 
-      # Takes one round trip.
-      def call_all(commands)
-        return [call(*commands.first)] if commands.one?
+      def call_frequent(newer, older) = call_newer(now_s < @old_proxy_until ? older : newer, older)
 
-        with_client { |client| client.pipelined { |pipeline| commands.each { |command| pipeline.call(*command) } } }
+      # Takes one round trip.
+      def call_all(client, commands)
+        return [client.call(*commands.first)] if commands.one?
+
+        client.pipelined { |pipeline| commands.each { |command| pipeline.call(*command) } }
       end
 
       # A client serves one thread at a time, so there are as many as requests have used at once.

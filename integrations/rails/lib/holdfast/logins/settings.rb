@@ -5,9 +5,11 @@ module Holdfast
     # Checks `config.holdfast_logins`, and finds the application's scopes.
     class Settings
       MEMORY_URL = 'memory://'
-      NAMES = %i[url client prefix limit lifetime session_keys].freeze
+      NAMES = %i[url client prefix limit lifetime session_keys user addresses].freeze
 
       attr_reader :unseen_logins
+
+      def self.limit?(value) = value.nil? || (value.is_a?(Integer) && value.positive?)
 
       def initialize(config)
         @config = config
@@ -15,6 +17,10 @@ module Holdfast
         validate
         @store = config.url == MEMORY_URL ? stand_in : server
         @unseen_logins = UnseenLogins.new(@session_keys.values)
+        return unless ambiguous_ids?
+
+        Rails.logger.warn("Holdfast cannot tell Apartment's tenants apart, so users with the same ID see and end " \
+                          "each other's devices. Set config.holdfast_logins.user to a lambda that returns TENANT:ID.")
       end
 
       def scopes
@@ -27,10 +33,13 @@ module Holdfast
         mapping = devise_mappings[name]
         demand !(key && mapping), "session_keys must not name #{name.inspect}, which is a scope of Devise."
         demand key || mapping, "session_keys and the routes of Devise have no scope #{name.inspect}."
-        key ? Scope.new(name, records(name), key) : DeviseScope.new(name, records(name), mapping)
+        key ? Scope.new(name, records(name), @config, key) : DeviseScope.new(name, records(name), @config, mapping)
       end
 
       def devise_scopes_of(user) = scopes.grep(DeviseScope).select { |scope| user.is_a?(scope.model) }
+      def addresses? = @config.addresses != false
+      def names_users? = !@config.user.nil?
+      def ambiguous_ids? = !names_users? && !defined?(::Apartment::Tenant).nil?
       def inspect = "#<#{self.class}>"
 
       private
@@ -46,7 +55,7 @@ module Holdfast
       # No scope's prefix is the start of another's keys, whatever its name.
       def records(name)
         prefix = name == :user ? @config.prefix : "#{@config.prefix}#{name}-"
-        Records.new(@store, prefix, limit: @config.limit, lifetime: @config.lifetime)
+        Records.new(@store, prefix, lifetime: @config.lifetime)
       end
 
       def validate
@@ -54,7 +63,9 @@ module Holdfast
         unknown = (@config.keys - NAMES).first
         demand unknown.nil?, "#{unknown} is no setting. There are #{NAMES.to_sentence}."
         demand prefix.is_a?(String) && !prefix.empty?, "prefix must be this application's own, such as 'shop:'."
-        demand limit.nil? || (limit.is_a?(Integer) && limit.positive?), 'limit must be a positive integer, or nil.'
+        demand Settings.limit?(limit) || limit.respond_to?(:call), 'limit must be a positive integer, a lambda or nil.'
+        demand @config.user.nil? || @config.user.respond_to?(:call), 'user must be a lambda that returns an ID, or nil.'
+        demand [nil, true, false].include?(@config.addresses), 'addresses must be true or false.'
         demand lifetime.nil? || (lifetime.is_a?(Numeric) && lifetime >= 1 && lifetime.to_f.finite?),
                'lifetime must be a duration of at least a second, or nil.'
         demand @session_keys, 'session_keys must be a hash, such as { user: :user_id }.'

@@ -1,7 +1,7 @@
 # frozen_string_literal: true
 
 namespace :holdfast do
-  desc 'Keep the logins from before holdfast-logins valid: DAYS=31 [SCOPE=user] [MODEL=User]'
+  desc 'Keep the logins from before holdfast-logins valid: DAYS=31 [SCOPE=user] [MODEL=User] [TENANT=name]'
   task transition: :environment do
     days = Integer(ENV.fetch('DAYS', ''), 10, exception: false)
     abort 'Say for how many days the earlier logins stay valid, as with DAYS=31.' unless days&.positive?
@@ -10,13 +10,22 @@ namespace :holdfast do
     scopes = ENV.key?('SCOPE') ? [settings.scope(ENV.fetch('SCOPE'))] : settings.scopes
     abort 'Give SCOPE together with MODEL, because there are several scopes.' if ENV.key?('MODEL') && scopes.many?
 
+    tenant = ENV.fetch('TENANT', nil).presence
+    if tenant && !settings.names_users?
+      abort "TENANT needs config.holdfast_logins.user, a lambda that tells the tenants' users apart."
+    end
+    if defined?(Apartment::Tenant) && settings.names_users?
+      tenant ? Apartment::Tenant.switch!(tenant) : tenant = Apartment::Tenant.current
+    end
+
     models = scopes.map do |scope|
       scope.model
     rescue NameError => e
       abort "The scope #{scope.name} has no model (#{e.name}). Name it, as with SCOPE=#{scope.name} MODEL=Account."
     end
     counts = scopes.zip(models).map do |scope, model|
-      count = scope.records.create_transition(model.respond_to?(:find_each) ? model.find_each : model.all, days.days)
+      accounts = model.respond_to?(:find_each) ? model.find_each : model.all
+      count = scope.records.create_transition(accounts.lazy.map { |one| scope.id_of(one) }, days.days, tenant)
       puts "Created #{count} transition records for the scope #{scope.name}."
       count
     rescue Holdfast::Logins::Error => e

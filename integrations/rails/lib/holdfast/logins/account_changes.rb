@@ -1,0 +1,86 @@
+# frozen_string_literal: true
+
+module Holdfast
+  module Logins
+    # Ends a user's logins when the password changes or the account is deleted. That happens just before the commit,
+    # so that a failure leaves the account as it was.
+    module AccountChanges
+      # Takes part in a transaction of Active Record. A model's `before_commit` would not do: it runs for only one
+      # instance of each row, and a later save hides what has changed.
+      class BeforeCommit
+        def self.add(user, &)
+          return yield unless user.class.respond_to?(:connection_pool)
+
+          ending = new(&)
+          user.class.connection_pool.with_connection { |connection| connection.add_transaction_record(ending) }
+        end
+
+        # Rails does not document what a transaction calls, so this compares it with what a model answers.
+        def self.verify(model, adapter)
+          missing = public_instance_methods(false).reject { |name| model.method_defined?(name) }
+          missing << :add_transaction_record unless adapter.method_defined?(:add_transaction_record)
+          return if missing.empty?
+
+          raise ConfigurationError, "Holdfast cannot join the transactions of Rails #{Rails.version}, which lack " \
+                                    "#{missing.to_sentence}. Upgrade the gem holdfast-logins."
+        end
+
+        def initialize(&action)
+          @action = action
+        end
+
+        def before_committed!
+          @action&.call
+          @action = nil
+        end
+
+        # A save within another `before_commit` callback comes too late for this one.
+        def committed!(**) = before_committed!
+        def trigger_transactional_callbacks? = false
+        def rolledback!(**) = nil
+      end
+
+      class << self
+        def password_changed(user)
+          ids = ids_of(user)
+          BeforeCommit.add(user) do
+            ids.each do |scope, id|
+              guard = guard_of(scope)
+              next guard.keep_only_this_device('password-change') if guard&.current&.user == id
+
+              scope.records.end_all(id, 'password-change')
+            end
+          end
+        end
+
+        # The IDs come first, because the application's function may read what is deleted with the account.
+        def deleting(user)
+          # Without the tenant, the records with this ID can be somebody else's.
+          ids = Logins.settings.ambiguous_ids? || user.new_record? ? {} : ids_of(user)
+          yield
+          return unless user.destroyed?
+
+          BeforeCommit.add(user) do
+            ids.each do |scope, id|
+              guard_of(scope)&.account_deleted(id)
+              scope.records.end_all(id, 'account-deleted')
+            end
+          end
+        end
+
+        private
+
+        def ids_of(user) = Logins.settings.devise_scopes_of(user).to_h { |scope| [scope, scope.id_of(user)] }
+        def guard_of(scope) = Middleware.env && Guard.of(Middleware.env, scope.name)
+      end
+
+      def devise(*)
+        super
+        return unless respond_to?(:after_update)
+
+        after_update { AccountChanges.password_changed(self) if try(:saved_change_to_encrypted_password?) }
+        around_destroy { |user, destroy| AccountChanges.deleting(user, &destroy) }
+      end
+    end
+  end
+end

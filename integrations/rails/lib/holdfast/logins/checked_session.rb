@@ -1,0 +1,44 @@
+# frozen_string_literal: true
+
+module Holdfast
+  module Logins
+    # Checks the logins whenever a session is loaded, for which Rails has no hook. A middleware that loaded every
+    # session would add a cookie to responses that use none, and which a shared cache may store.
+    module CheckedSession
+      # Has one session, for trying the private method at startup.
+      class ProbeStore
+        def session_exists?(_request) = true
+        def extract_session_id(_request) = 'id'
+        def load_session(_request) = ['id', { 'key' => 'value' }]
+      end
+
+      def self.install
+        require 'action_dispatch/middleware/session/abstract_store'
+        # Rails 8.2 has moved the class.
+        owner = ActionDispatch::Http.const_defined?(:Session, false) ? ActionDispatch::Http : ActionDispatch::Request
+        probe(owner::Session)
+        owner::Session.prepend(self)
+      rescue NameError, ArgumentError, TypeError => e
+        raise ConfigurationError, "Holdfast cannot check the sessions of Rails #{Rails.version} (#{e.message}). " \
+                                  'Upgrade the gem holdfast-logins.'
+      end
+
+      # The first read must call `load!` once, after which the session has its request and its data.
+      def self.probe(session_class)
+        request = ActionDispatch::Request.new({})
+        session = session_class.create(ProbeStore.new, request, {})
+        seen = []
+        session.define_singleton_method(:load!) { super().tap { seen << [@req, self['key']] } }
+        2.times { session['key'] }
+        raise TypeError, "#{session_class}#load! no longer loads a session" unless seen == [[request, 'value']]
+      end
+
+      private
+
+      def load!
+        super
+        Guards.of(@req.env).all unless @by.is_a?(ProbeStore)
+      end
+    end
+  end
+end

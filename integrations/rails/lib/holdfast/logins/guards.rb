@@ -1,0 +1,70 @@
+# frozen_string_literal: true
+
+module Holdfast
+  module Logins
+    # The guards of one request, and what passes between their scopes.
+    class Guards
+      # Controller tests keep their environment between requests, except for keys that begin like this.
+      ENV_KEY = 'rack.request.holdfast_logins'
+
+      # The error that has left the request without a user.
+      attr_accessor :failure
+      # The models whose password this request has verified.
+      attr_reader :verified
+
+      def self.of(env) = env[ENV_KEY] ||= new(env)
+
+      def initialize(env)
+        @env = env
+        @guards = {}
+        @verified = Set.new.compare_by_identity
+      end
+
+      # The guard has checked its scope's login.
+      def [](name)
+        scope = Logins.settings.scope(name)
+        guard = @guards[scope.name] ||= Guard.new(ActionDispatch::Request.new(@env), scope, self)
+        guard.tap(&:check_once)
+      end
+
+      def all = Logins.settings.scopes.map { |scope| self[scope.name] }
+      def inspect = "#<#{self.class}>"
+
+      # The logins of other users in other scopes, by scope. A login without proof is their impersonation.
+      def impersonators(guard, user)
+        (all - [guard]).filter_map do |other|
+          login = other.admitted
+          next if login.nil? || (other.scope.kind == guard.scope.kind && login.user == user && !login.impersonation?)
+
+          [other.scope.name, login]
+        end.to_h
+      end
+
+      # Whether the records exist that a login requires of other scopes. The block gets each guard and its login.
+      def required_exist?(login)
+        names = Logins.settings.scopes.map(&:name)
+        login.complete? && login.required.all? { |name, other| names.include?(name) && yield(self[name], other) }
+      end
+
+      # Whether a scope's current login requires this login of that guard.
+      def require?(guard, login)
+        @guards.values.filter_map(&:current).flat_map(&:required).any? do |name, other|
+          name == guard.scope.name && login.include?(other)
+        end
+      end
+
+      # Whether this is an impersonation from another scope whose administrator is logged in there.
+      def impersonator_stays?(login) = login.required.any? { |name, other| self[name].current&.include?(other) }
+
+      # Follows what the application has done to the session, before Rails saves it.
+      def settle
+        guards = @guards.values
+        return if guards.empty? || @env['rack.session.options']&.[](:skip)
+
+        guards.each(&:follow_session)
+        guards.each(&:end_suspended)
+        guards.find(&:refused?)&.drop_empty_session
+      end
+    end
+  end
+end

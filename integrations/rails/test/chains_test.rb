@@ -1,0 +1,161 @@
+# frozen_string_literal: true
+
+# Which logins depend on another one, within a scope and across scopes.
+require_relative 'helpers'
+
+class ChainsTest < ActionDispatch::IntegrationTest
+  include Accounts
+  include Browsers
+  include Devise::Test::IntegrationHelpers
+  self.app = Shop
+  setup { User.create!(id: 2, email: 'bob@example.com', password: 'secret') }
+
+  # The first letters of the IDs of a user's records, which tell their kind.
+  def letters(id = 1, scope: :user) = Holdfast::Logins.devices_of(id, scope:).map { |one| one.id[0] }.join
+
+  def users_without_admin
+    Holdfast::Logins.end_all_devices(Admin.first)
+    users
+  end
+
+  test 'an impersonation ends with any of the logins that it began with' do
+    %i[admin clerk].each do |ended|
+      reset!
+      log_in :admin
+      post '/clerk'
+      post '/become'
+      assert_equal [1, 1, 1], users
+      Holdfast::Logins.end_all_devices(1, scope: ended)
+      assert_nil users.first
+    end
+  end
+
+  test "an administrator's logout ends the impersonation, but not the reverse" do
+    log_in :admin
+    post '/become'
+    post '/leave', params: { scope: :user }
+    assert_equal [[nil, 1, nil], ''], [users, letters]
+    post '/become'
+    post '/leave', params: { scope: :admin }
+    assert_equal [nil, nil, nil], users
+  end
+
+  test 'a hand-made login without proof is an impersonation too' do
+    log_in :admin
+    post '/clerk', params: { unproven: 1 }
+    assert_equal ['i', [nil, nil, nil]], [letters(scope: :clerk), users_without_admin]
+  end
+
+  test 'the next impersonation replaces the last one, and ending its user spares the administrator' do
+    log_in :admin
+    40.times { |count| post '/become', params: { id: 1 + (count % 2) } }
+    assert_equal [[2, 1, nil], '', 'i'], [users, letters, letters(2)]
+    Holdfast::Logins.end_all_devices(User.last)
+    assert_equal [nil, 1, nil], users
+  end
+
+  test 'an impersonation is not remembered' do
+    log_in :admin
+    post '/become', params: { remember: 1 }
+    assert_equal [nil, nil, nil], users(another_browser(cookies.to_hash.except('_shop')))
+  end
+
+  test "a deleted administrator's running request ends no device" do
+    log_in :user, another_browser
+    log_in :admin
+    post '/become'
+    assert_equal 401, post('/others', params: { confirm: 1, late: 1 })
+    assert_includes letters, 'd'
+  end
+
+  test 'the same account in two scopes is no impersonation' do
+    log_in :user
+    post '/become', params: { scope: :seller }
+    assert_equal 'd', letters(scope: :seller)
+  end
+
+  test "a registration does not depend on another scope's login" do
+    log_in :admin
+    post '/users', params: { user: { email: 'cy@example.com', password: 'secret' } }
+    assert_equal [User.last.id, nil, nil], users_without_admin
+  end
+
+  test "a password reset does not depend on another scope's login" do
+    log_in :admin
+    token = User.first.send(:set_reset_password_token)
+    put '/users/password', params: { user: { reset_password_token: token, password: 'another' } }
+    assert_equal [1, nil, nil], users_without_admin
+  end
+
+  test 'OmniAuth proves the login of another user, but confirms none' do
+    log_in :admin
+    post '/become', params: { omniauth: 1 }
+    assert_equal [1, nil, nil], users_without_admin
+    travel 11.minutes
+    post '/become', params: { omniauth: 1 }
+    assert_equal 403, post('/others')
+  end
+
+  test '"remember me" is independent, and confirms nothing' do
+    log_in :user, remember_me: '1'
+    cookies.delete('_shop')
+    sign_in Admin.first
+    assert_equal [1, 1, nil], users
+    assert_equal [1, nil, nil], users_without_admin
+    assert_equal 403, post('/others')
+  end
+
+  test "the logins of Devise's helper are independent" do
+    [Admin, User].each { |model| sign_in(model.first) && users }
+    assert_equal [1, nil, nil], users_without_admin
+  end
+
+  test "a guest's account may be deleted by the request that replaces its login" do
+    %w[before after].each do |guest|
+      reset!
+      User.find_or_create_by!(id: 1, email: 'ann@example.com') { |user| user.password = 'secret' }
+      log_in :user
+      post '/become', params: { id: 2, guest: }
+      assert_equal [[2, nil, nil], ''], [users, letters]
+    end
+    assert_equal 'dd', letters(2)
+  end
+
+  test 'a deletion that is rolled back ends no login' do
+    log_in :user
+    User.transaction do
+      User.first.destroy!
+      raise ActiveRecord::Rollback
+    end
+    assert_equal [1, nil, nil], users
+  end
+end
+
+class TenantsTest < ActionDispatch::IntegrationTest
+  include Accounts
+  include Browsers
+  self.app = Shop
+
+  test "an error in the application's function fails the login" do
+    [{ user: ->(_) { raise KeyError } }, { user: ->(_) {} }, { limit: ->(_) { 0 } }].each do |settings|
+      with_settings(**settings) { assert_equal 500, log_in(:user) }
+      assert_equal [nil, nil, nil], users
+    end
+  end
+
+  test "Apartment without the function is reported, and a deletion then spares other tenants' logins" do
+    Object.const_set(:Apartment, Module.new).const_set(:Tenant, Module.new)
+    log = StringIO.new
+    Rails.stub(:logger, Logger.new(log)) do
+      with_settings(user: :id.to_proc) { assert_empty log.string }
+      with_settings do
+        assert_match(/Apartment.*holdfast_logins\.user/, log.string)
+        log_in :user
+        User.first.destroy!
+        assert_equal 1, Holdfast::Logins.devices_of(1, scope: :user).size
+      end
+    end
+  ensure
+    Object.send(:remove_const, :Apartment)
+  end
+end
