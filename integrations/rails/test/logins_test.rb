@@ -252,3 +252,12 @@ class StartupTest < ActiveSupport::TestCase
     assert_match(/before_committed!.*add_transaction_record/, error.message)
   end
 end
+
+class SessionCacheTest < ActiveSupport::TestCase
+  test "the cache raises the errors that Rails' own ignores" do
+    cache = Holdfast::SessionCache.new(url: "unix://#{Rails.root}/missing.sock")
+    [-> { cache.read('key') }, -> { cache.write('key', 1) }].each do |call|
+      assert_match(/CannotConnectError/, assert_raises(StandardError, &call).class.name)
+    end
+  end
+end
