@@ -37,6 +37,8 @@ export class Scene {
   readonly servers: (Program | NodeProcess)[] = [];
   /** Its costs are reported apart from those of the servers. */
   proxy: Program | undefined;
+  /** If set, it provides the relays between the servers, in place of the scene's own. */
+  relayTo: ((address: string) => Promise<string>) | undefined;
   readonly #delays: Delays;
   readonly #relays: Relay[] = [];
 
@@ -56,6 +58,7 @@ export class Scene {
 
   /** The address at which other servers reach the one that listens on `address`. */
   async peerAddress(address: string): Promise<string> {
+    if (this.relayTo !== undefined) return this.relayTo(address);
     if (this.#delays.roundTripMs === 0) return address;
     const relay = await startRelay(address, this.#delays.roundTripMs);
     this.#relays.push(relay);

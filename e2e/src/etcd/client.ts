@@ -69,6 +69,11 @@ export class EtcdClient extends Program {
     return this.#request({ key });
   }
 
+  /** Reads these keys one after another, which must exist. Resolves to the duration in microseconds. */
+  timeReads(keys: readonly string[]): Promise<number> {
+    return this.#request({ keys });
+  }
+
   /** Writes the keys that a load reads. */
   async createKeys({ keys, valueBytes }: Pick<EtcdLoad, 'keys' | 'valueBytes'>): Promise<void> {
     const value = 'v'.repeat(valueBytes);

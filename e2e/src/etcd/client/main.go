@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"log"
 	"os"
 	"sync"
@@ -13,10 +14,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// A request runs a load, or else puts a value, or else gets a key.
+// A request runs a load, or else times the gets of several keys, or else puts a value, or else gets a key.
 type request struct {
 	ID        int
 	Load      *load
+	Keys      []string
 	Key       string
 	Value     *string
 	TimeoutMs int
@@ -28,6 +30,9 @@ func (r request) run(client *clientv3.Client) (any, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(r.TimeoutMs)*time.Millisecond)
 	defer cancel()
+	if r.Keys != nil {
+		return timeGets(ctx, client, r.Keys)
+	}
 	if r.Value != nil {
 		_, err := client.Put(ctx, r.Key, *r.Value)
 		return true, err
@@ -37,6 +42,21 @@ func (r request) run(client *clientv3.Client) (any, error) {
 		return nil, err
 	}
 	return string(response.Kvs[0].Value), nil
+}
+
+// timeGets returns the duration of one get after another, in microseconds.
+func timeGets(ctx context.Context, client *clientv3.Client, keys []string) (int64, error) {
+	start := time.Now()
+	for _, key := range keys {
+		response, err := client.Get(ctx, key)
+		if err != nil {
+			return 0, err
+		}
+		if len(response.Kvs) == 0 {
+			return 0, fmt.Errorf("etcd has no %s", key)
+		}
+	}
+	return time.Since(start).Microseconds(), nil
 }
 
 func main() {
