@@ -6,7 +6,7 @@ export const ttlsMs = { due: 100_000, notDue: 86_400_000 } as const;
 /** A little more than a hundredth, because the packages lengthen a record's TTL. */
 export const DUE_AFTER_MS = 1_200;
 
-export interface Login {
+interface Login {
   /** A whole number, which no other login has. */
   readonly user: string;
   readonly zone: number;
