@@ -15,6 +15,9 @@ export const boots = {
     [CURRENT]: '<version>3.5.16</version>',
     ...session('data-redis'),
     ...session('jdbc'),
+    // Spring Session does not bring Lettuce here. The starter does, but the tests compile that without Maven.
+    '<groupId>redis.clients':
+      '<groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId></dependency><dependency><groupId>redis.clients',
     'starter-webmvc-test': 'starter-test',
     'boot</groupId>\n      <artifactId>spring-boot-starter-security-test':
       'security</groupId>\n      <artifactId>spring-security-test',

@@ -12,7 +12,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
@@ -23,7 +22,6 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.Environment;
-import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.security.authentication.event.InteractiveAuthenticationSuccessEvent;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
@@ -46,17 +44,9 @@ public class HoldfastLoginsAutoConfiguration {
 
   @Bean
   @Lazy(false)
-  Server holdfastServer(
-      HoldfastLoginsProperties properties,
-      Environment environment,
-      ObjectProvider<RedisConnectionFactory> redis,
-      ObjectProvider<SslBundles> bundles) {
-    if (properties.url().equals("memory://")) return standIn(environment);
-    if (!properties.url().isEmpty()) return RedisServer.at(properties.url());
-    if (redis.stream().findAny().isEmpty()) return RedisServer.configuredIn(environment, bundles);
-    return RedisServer.through(redis.getIfUnique(() -> {
-      throw new LoginsException("set holdfast.logins.url, because there is no single RedisConnectionFactory.");
-    }));
+  Server holdfastServer(HoldfastLoginsProperties properties, ApplicationContext context) {
+    if (properties.url().equals("memory://")) return standIn(context.getEnvironment());
+    return properties.url().isEmpty() ? RedisServer.of(context) : RedisServer.at(properties.url());
   }
 
   @Bean

@@ -33,7 +33,7 @@ final class Reconnection implements ImportBeanDefinitionRegistrar {
   private <T> RootBeanDefinition beanOf(Class<T> hook) {
     var customizer = Proxy.newProxyInstance(loader, new Class<?>[] {hook, Ordered.class}, (proxy, method, arguments) ->
         switch (method.getName()) {
-          case "customize" -> RedisServer.Lettuce.reconnectingSoon((ClientResources.Builder) arguments[0]);
+          case "customize" -> LettuceLink.reconnectingSoon((ClientResources.Builder) arguments[0]);
           case "getOrder" -> Ordered.HIGHEST_PRECEDENCE;
           case "equals" -> proxy == arguments[0];
           default -> method.invoke(this, arguments);

@@ -2,9 +2,9 @@ package holdfast.logins;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.springframework.test.util.ReflectionTestUtils.getField;
 
 import io.lettuce.core.SslVerifyMode;
+import io.lettuce.core.cluster.RedisClusterClient;
 import java.io.File;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +17,6 @@ import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfigurat
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
-import org.springframework.data.redis.connection.RedisConfiguration.WithAuthentication;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
@@ -48,8 +47,9 @@ class StartupTest {
           .withConfiguration(STARTER).withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
           .withPropertyValues(VALID).withPropertyValues("holdfast.logins.url=" + url)
           .run(context -> {
-            var factory = (LettuceConnectionFactory) getField(context.getBean(Server.class), "factory");
-            var delay = factory.getRequiredNativeClient().getResources().reconnectDelay();
+            var client = context.getBean(RedisServer.class).link() instanceof LettuceLink own
+                ? own.client() : context.getBean(LettuceConnectionFactory.class).getRequiredNativeClient();
+            var delay = client.getResources().reconnectDelay();
             assertThat(delay.createDelay(100)).isLessThanOrEqualTo(Duration.ofSeconds(1));
           });
     }
@@ -65,7 +65,7 @@ class StartupTest {
 
   @Test
   void doesNotGiveAnApplicationBootsSupportForRedis() throws Exception {
-    var query = "/project/dependencies/dependency[contains(artifactId, 'spring-boot') and contains(artifactId, 'redis')"
+    var query = "/project/dependencies/dependency[contains(artifactId, 'redis')"
         + " and not(optional = 'true')]/artifactId";
     var pom = DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(new File("pom.xml"));
     assertThat(XPathFactory.newInstance().newXPath().evaluate(query, pom)).isEmpty();
@@ -74,24 +74,25 @@ class StartupTest {
   @Test
   void readsBootsSettingsWithoutThatSupport() {
     Map.of(
-        "", "localhost:6379/0 null:null false []",
-        "host=proxy port=1 database=2 password=s3cret ssl.enabled=true", "proxy:1/2 null:s3cret true []",
-        "ssl.enabled=true ssl.bundle=", "localhost:6379/0 null:null true []",
-        "ssl.bundle=", "localhost:6379/0 null:null false []",
-        "url=rediss://app:s3cret@proxy:1/2", "proxy:1/2 app:s3cret true []",
-        "cluster.nodes=proxy:1 password=s3cret", "localhost:6379/0 null:s3cret false [proxy:1]")
+        "", "localhost:6379/0 null:null false false",
+        "host=proxy port=1 database=2 password=s3cret ssl.enabled=true", "proxy:1/2 null:s3cret true false",
+        "ssl.enabled=true ssl.bundle=", "localhost:6379/0 null:null true false",
+        "ssl.bundle=", "localhost:6379/0 null:null false false",
+        "url=rediss://app:s3cret@proxy:1/2", "proxy:1/2 app:s3cret true false",
+        "cluster.nodes=proxy:1 password=s3cret", "proxy:1/0 null:s3cret false true")
         .forEach((settings, expected) -> new ApplicationContextRunner()
             .withClassLoader(new FilteredClassLoader("org.springframework.boot.data.redis"))
             .withConfiguration(STARTER).withPropertyValues("holdfast.logins.prefix=shop:")
             .withPropertyValues(settings.replaceAll("\\S+", "spring.data.redis.$0").split(" "))
             .run(context -> {
               assertThat(context).doesNotHaveBean(RedisConnectionFactory.class);
-              var factory = (LettuceConnectionFactory) getField(context.getBean(Server.class), "factory");
-              var cluster = factory.getClusterConfiguration();
-              var username = ((WithAuthentication) getField(factory, "configuration")).getUsername();
-              assertThat("%s:%d/%d %s:%s %b %s".formatted(
-                  factory.getHostName(), factory.getPort(), factory.getDatabase(), username, factory.getPassword(),
-                  factory.isUseSsl(), cluster == null ? List.of() : cluster.getClusterNodes())).isEqualTo(expected);
+              var link = (LettuceLink) context.getBean(RedisServer.class).link();
+              var uri = link.uris().get(0);
+              var given = uri.getCredentialsProvider().resolveCredentials().block();
+              assertThat("%s:%d/%d %s:%s %b %b".formatted(
+                  uri.getHost(), uri.getPort(), uri.getDatabase(), given.getUsername(),
+                  given.hasPassword() ? new String(given.getPassword()) : null,
+                  uri.isSsl(), link.client() instanceof RedisClusterClient)).isEqualTo(expected);
             }));
   }
 
@@ -102,8 +103,8 @@ class StartupTest {
             .withPropertyValues("holdfast.logins.prefix=shop:", "spring.data.redis.url=rediss://proxy:1")
             .withPropertyValues("spring.data.redis." + setting)
             .run(context -> {
-              var factory = (LettuceConnectionFactory) getField(context.getBean(Server.class), "factory");
-              assertThat(factory.getClientConfiguration().getVerifyMode()).isEqualTo(expected);
+              var link = (LettuceLink) context.getBean(RedisServer.class).link();
+              assertThat(link.uris().get(0).getVerifyMode()).isEqualTo(expected);
             }));
   }
 
