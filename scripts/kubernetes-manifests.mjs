@@ -16,7 +16,7 @@ function render(purpose, ...templates) {
     // Versions of Helm differ in the blank lines around documents.
     return text.split(/^---\n# Source: .*\n/m).map((document) => document.replaceAll(/ +$/gm, '').trim());
   });
-  const header = `# ${purpose}\n# Generated from deploy/helm/holdfast. See docs/operating/kubernetes-platforms.md.\n\n`;
+  const header = `# ${purpose}\n# Generated from deploy/helm/holdfast. See docs/reference/kubernetes.md.\n\n`;
   return `${header}${documents.filter((document) => document !== '').join('\n---\n')}\n`;
 }
 

@@ -1,5 +1,5 @@
 # Three nodes in the current namespace. A change reaches the pods only when you run rollout.yaml.
-# Generated from deploy/helm/holdfast. See docs/operating/kubernetes-platforms.md.
+# Generated from deploy/helm/holdfast. See docs/reference/kubernetes.md.
 
 apiVersion: v1
 kind: Service

@@ -1,5 +1,5 @@
 # Run this after each change of holdfast.yaml.
-# Generated from deploy/helm/holdfast. See docs/operating/kubernetes-platforms.md.
+# Generated from deploy/helm/holdfast. See docs/reference/kubernetes.md.
 
 apiVersion: v1
 kind: ServiceAccount

@@ -1,5 +1,5 @@
 # For the Prometheus Operator: scrapes every node.
-# Generated from deploy/helm/holdfast. See docs/operating/kubernetes-platforms.md.
+# Generated from deploy/helm/holdfast. See docs/reference/kubernetes.md.
 
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

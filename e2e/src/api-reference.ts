@@ -27,7 +27,7 @@ const introduction = `# API reference
 These pages list every export of the client, the stores and the embedded node. They also show the types of options and
 results, not all of which can be imported by name. The requests of \`execute\` and \`submit\` are in the
 [client protocol](../client-protocol.md). For an introduction, read
-[Client](../../using/client.md), [Stores](../../using/stores.md) or [Embedded node](../../../packages/node/README.md).
+[Client](../../using/client.md), [Stores](../stores.md) or [Embedded node](../../../packages/node/README.md).
 
 ${modules.map((name) => `- [\`holdfast/${name}\`](${name}.md)`).join('\n')}
 `;

@@ -5,11 +5,18 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { freePorts } from '../../test-kit/src/free-port.ts';
 import { command as CLI } from '../src/cluster-process.ts';
 import { Program } from '../src/program.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const execute = promisify(execFile);
+
+/** The first of three consecutive free ports. */
+export async function freeRange(): Promise<number> {
+  const [first = 0, ...rest] = await freePorts(3);
+  return rest.every((port, index) => port === first + index + 1) ? first : freeRange();
+}
 
 export class ExampleProject implements AsyncDisposable {
   readonly #directory: string;

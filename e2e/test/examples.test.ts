@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { freePort, freePorts } from '../../test-kit/src/free-port.ts';
 import { skip } from '../../test-kit/src/skip.ts';
-import { ExampleProject } from './example-project.ts';
+import { ExampleProject, freeRange } from './example-project.ts';
 
 /** The page's first code block in this language that contains `marker`. */
 function example(page: string, language: 'sh' | 'js', marker = ''): string {
@@ -18,12 +18,6 @@ function isInstalled(program: string): boolean {
   return spawnSync(program, ['--version']).error === undefined;
 }
 
-/** The first of three consecutive free ports. */
-async function freeRange(): Promise<number> {
-  const [first = 0, ...rest] = await freePorts(3);
-  return rest.every((port, index) => port === first + index + 1) ? first : freeRange();
-}
-
 describe('the examples for a local cluster', function () {
   this.timeout(120_000);
   let project: ExampleProject;
@@ -35,10 +29,8 @@ describe('the examples for a local cluster', function () {
       replacements.set(`-p ${6380 + offset}`, `-p ${redisPort + offset}`);
     }
     const proxyPort = await freePort();
-    replacements.set('-p 6379', `-p ${proxyPort}`);
-    replacements.set('-r 300', '-r 3');
     project = await ExampleProject.create(replacements);
-    const dev = example('docs/start.md', 'sh', 'holdfast dev').trim();
+    const dev = example('docs/install.md', 'sh', 'holdfast dev').trim();
     await project.start(
       `exec ${dev} --port ${port} --redis-port ${redisPort} --proxy-port ${proxyPort}`,
       /Ctrl-C stops/,
@@ -46,37 +38,14 @@ describe('the examples for a local cluster', function () {
   });
   after(() => project?.[Symbol.asyncDispose]());
 
-  it('README.md: redis-cli, curl and the CLI read writes made through another node', async function () {
+  it('docs/install.md: redis-cli, curl and the CLI read writes made through another node', async function () {
     if (!['redis-cli', 'curl'].every(isInstalled)) skip(this, 'requires redis-cli and curl');
-    const output = await project.run(example('README.md', 'sh', 'greeting'));
+    const output = await project.run(example('docs/install.md', 'sh', 'greeting'));
     assert.match(output, /^OK\nhello\n.*"revision":\d+.*\n\{"cart":\["book"\]\}\n$/);
   });
 
-  it('README.md: a deletion ends a login record, and the history shows it', async function () {
-    if (!isInstalled('redis-cli')) skip(this, 'requires redis-cli');
-    const output = await project.run(example('README.md', 'sh', 'session.create'));
-    assert.match(output, /OK\n1\n1\n0\n.*phone/s);
-  });
-
-  it('README.md: a save does not undo the logout of a user', async function () {
-    if (!isInstalled('redis-cli')) skip(this, 'requires redis-cli');
-    assert.match(await project.run(example('README.md', 'sh', 'session.setuser')), /OK\n1\n1\nOK\n0\n$/);
-    await project.run("holdfast policy remove 'sess:*'");
-  });
-
-  it('README.md: the counter runs through the proxy', async function () {
-    if (!isInstalled('redis-cli')) skip(this, 'requires redis-cli');
-    assert.equal(await project.run(example('README.md', 'sh', 'incr counter')), '1\n2\n3\n');
-  });
-
-  it('docs/start.md: the CLI stores and reads a session', async () => {
-    assert.match(await project.run(example('docs/start.md', 'sh', 'holdfast store')), /\{"cart":\["book"\]\}\n$/);
-  });
-
   const programs = {
-    'README.md': /^\{ cart: \[ 'book' \] \}\n$/,
     'docs/using/client.md': /^\{ cart: \[ 'book' \] \}\ns1 \{ cart: \[ 'book' \], theme: 'dark', visits: 1 \}\n$/,
-    'docs/using/transactions.md': /^true \{ coins: 1 \}\n$/,
     'docs/using/events.md': /^create s1 undefined\ndelete s1 \{ cart: \[ 'book' \] \}\n$/,
   };
   for (const [page, expected] of Object.entries(programs)) {
@@ -85,6 +54,11 @@ describe('the examples for a local cluster', function () {
       assert.match(await project.run('exec node example.mjs'), expected);
     });
   }
+
+  it('docs/using/client.md: the transaction moves a coin', async () => {
+    await project.write('example.mjs', example('docs/using/client.md', 'js', 'txn'));
+    assert.equal(await project.run('exec node example.mjs'), 'true { coins: 1 }\n');
+  });
 
   it('docs/using/web-sessions.md: one device logs its user out everywhere', async () => {
     const page = 'docs/using/web-sessions.md';
@@ -117,7 +91,7 @@ describe('the examples for a local cluster', function () {
 
 describe('the three-host walkthrough', function () {
   this.timeout(120_000);
-  const page = 'docs/operating/three-hosts.md';
+  const page = 'docs/operating/other-deployments.md';
 
   it('bootstraps a cluster whose application keeps its session when a node stops', async function () {
     if (!isInstalled('openssl')) skip(this, 'requires openssl');

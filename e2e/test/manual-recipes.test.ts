@@ -1,7 +1,6 @@
 // Tier: short
 /** The settings that users copy from the manual are those that `npm run prove -- applications`, `logouts` and `logins` run. */
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
 import { blockNames, frameworkPages, readFromClone, recipe } from '../src/applications/recipes.ts';
 import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
 import { aspNetBlocks } from '../src/aspnet-core/application.ts';
@@ -36,8 +35,8 @@ describe('the recipes', () => {
       [...blockNames].filter((name) => !used.includes(name)),
       [],
     );
-    const others = ['redis-applications', 'redis-other-routes', 'redis-cluster-mode'];
-    for (const page of [...frameworkPages, ...others.map((name) => `docs/using/${name}.md`)]) {
+    const others = ['using/redis-applications', 'reference/redis-routes', 'using/redis-cluster-mode'];
+    for (const page of [...frameworkPages, ...others.map((name) => `docs/${name}.md`)]) {
       assert.deepEqual(readFromClone(page).match(/^```(?!sh$)\w+$/gm), null, `${page}: unnamed blocks`);
     }
   });
@@ -51,24 +50,5 @@ describe('the recipes', () => {
       retrying.map(([name]) => name),
       ['oauth2-proxy', 'MediaWiki'],
     );
-  });
-
-  it("are repeated in full wherever a page configures Django's sessions", () => {
-    const withoutUrl = (code: string): string => code.replaceAll(/redis:\/\/[^"]*/g, 'URL');
-    const files = readdirSync(new URL('../../docs', import.meta.url), { recursive: true, encoding: 'utf8' });
-    const pages = ['README.md', ...files.filter((file) => file.endsWith('.md')).map((file) => `docs/${file}`)];
-    const others = pages.filter((page) => page !== 'docs/using/frameworks/django.md');
-    const copies = others.flatMap((page) =>
-      readFromClone(page)
-        .split('```')
-        .filter((code) => code.includes('SESSION_ENGINE ='))
-        .map((code) => ({ page, code })),
-    );
-    assert.ok(copies.some(({ page }) => page === 'docs/start.md'));
-    for (const { page, code } of copies)
-      assert.ok(
-        withoutUrl(code).includes(withoutUrl(recipe(['django'], 'proxy') + recipe(['django-logins'], 'proxy'))),
-        page,
-      );
   });
 });

@@ -1,5 +1,6 @@
 /** What the pages of this repository name is there: commands with their options, files and headings. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { queries, writes } from '../../packages/protocol/src/operations/table.ts';
@@ -77,6 +78,22 @@ describe('the pages of this repository', () => {
     const documented = [...page.matchAll(/^\| +(\d+) +\| +`([\w-]+)` /gm)].map(([, code, type]) => `${code} ${type}`);
     const defined = [...writes, ...queries].map(({ code, type }) => `${code} ${type}`);
     assert.deepEqual(documented.sort(), defined.sort());
+  });
+
+  it('have every page and heading that a message, a comment or a deployment file names', () => {
+    const pattern = 'docs/[a-z/-]+\\.md(#[a-z0-9-]+)?';
+    const found = execFileSync('git', ['grep', '-ohE', pattern, '--', ':!*.md', ':!e2e/promises'], {
+      cwd: root,
+      encoding: 'utf8',
+    });
+    const named = new Set(found.trimEnd().split('\n'));
+    assert.ok(named.has('docs/using/without-a-package.md#repair-a-wrong-policy'));
+    const broken = [...named].filter((link) => {
+      const [path = '', anchor] = link.split('#');
+      const text = pages.get(path);
+      return text === undefined || (anchor !== undefined && !anchorsOf(text).includes(anchor));
+    });
+    assert.deepEqual(broken, []);
   });
 
   it('link only to files and headings that exist', () => {

@@ -83,7 +83,7 @@ const pages: readonly Page[] = [
   { name: 'client', after: '', says: /\{ user: 'ada', cart: \[ 1, 2 \] \}\n/ },
 ];
 
-const shellPages = ['docs/using/transactions.md', 'docs/reference/command-line.md'];
+const shellPages = ['docs/using/client.md', 'docs/reference/command-line.md'];
 
 /** Commands of a page that work with sessions, and the exit code that the comment behind them tells. Others make nodes. */
 function sessionCommands(page: string): { readonly line: string; readonly exitCode: number }[] {

@@ -39,10 +39,10 @@ describe('the generated references', () => {
   });
 
   it('list every promised metric with its type, under the process that serves it', () => {
-    const page = read('metrics.md').replace(/ +/g, ' ');
+    const page = read('metrics.md');
     for (const [line, server, name, type] of promised(/^metric (\w+) (\w+) (\w+)$/gm)) {
       const text = sectionOf(page, server === 'node' ? 'Nodes' : 'Proxies') + sectionOf(page, 'Nodes and proxies');
-      assert.ok(text.includes(`| \`${name}\` | ${type} |`), line);
+      assert.ok(text.includes(`- \`${name}\` (${type}`), line);
     }
   });
 });

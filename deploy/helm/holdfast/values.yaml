@@ -64,7 +64,7 @@ backup:
   every: 1h
   keep: 8
 
-# A CronJob that takes encrypted backups and copies them with rclone. See docs/operating/kubernetes-backups.md.
+# A CronJob that takes encrypted backups and copies them with rclone. See docs/operating/kubernetes-maintenance.md.
 offsiteBackup:
   enabled: false
   # Required: the destination, such as :s3:my-bucket/holdfast.

@@ -60,7 +60,7 @@ const packagePages = frameworkPages
   .map((page) => page.replace(frameworks, 'docs/reference/packages'))
   .filter((page) => existsSync(new URL(`../../../${page}`, import.meta.url)));
 const plain = [...frameworkPages, ...packagePages].flatMap(blocksOf);
-const workarounds = blocksOf('docs/using/redis-other-routes.md');
+const workarounds = blocksOf('docs/reference/redis-routes.md');
 const clusterMode = blocksOf('docs/using/redis-cluster-mode.md');
 
 export const blockNames: ReadonlySet<string> = new Set(

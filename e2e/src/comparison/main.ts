@@ -1,4 +1,4 @@
-/** Measures the table of docs/comparison.md: the same faults and load for Holdfast, Valkey with Sentinel, and etcd. */
+/** Measures the README's table: the same faults and load for Holdfast, Valkey with Sentinel, and etcd. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';

@@ -6,17 +6,14 @@ import { fileURLToPath } from 'node:url';
 
 export const clone = fileURLToPath(new URL('../../../', import.meta.url));
 const PAGES = [
-  'compose',
-  'kubernetes',
-  'kubernetes-backups',
-  'kubernetes-maintenance',
-  'kubernetes-platforms',
-  'lost-site',
-  'other-deployments',
+  'operating/compose',
+  'operating/kubernetes',
+  'operating/kubernetes-maintenance',
+  'operating/lost-site',
+  'operating/other-deployments',
+  'reference/kubernetes',
 ];
-const sections = PAGES.flatMap((page) =>
-  readFileSync(join(clone, `docs/operating/${page}.md`), 'utf8').split(/^##+ /m),
-);
+const sections = PAGES.flatMap((page) => readFileSync(join(clone, `docs/${page}.md`), 'utf8').split(/^##+ /m));
 
 /** A block directly under that heading. */
 export function block(heading: string, index = 0): string {

@@ -3,7 +3,7 @@ import { type Metric, nodeMetrics } from '../../../packages/http/src/metrics/ind
 import { proxyMetrics, sharedMetrics } from '../../../packages/proxy/src/endpoints.ts';
 import type { RedisProxy } from '../../../packages/proxy/src/redis-proxy.ts';
 import { readRecords } from '../promises/records.ts';
-import { escapeText, generatedNotice, table } from './markdown.ts';
+import { escapeText, generatedNotice } from './markdown.ts';
 
 export function metricsPage(): string {
   // No value is read, so the definitions need no running proxy.
@@ -12,32 +12,32 @@ export function metricsPage(): string {
 
 ${generatedNotice}
 
-Nodes and proxies serve these metrics at \`GET /metrics\`. A metric has no samples while its value is unknown. The labels are those
-that releases [promise](compatibility.md). [Monitoring](../operating/monitoring.md) shows how to scrape them, and which to watch first.
+Nodes and proxies serve these metrics at \`GET /metrics\`. A metric has no samples while its value is unknown. Its type and labels are in
+parentheses. [Monitoring](../operating/monitoring.md) shows how to scrape them.
 
 ## Nodes
 
-${metricsTable(nodeMetrics.filter(({ name }) => !sharedMetrics.test(name)))}
+${metricsList(nodeMetrics.filter(({ name }) => !sharedMetrics.test(name)))}
 
 ## Nodes and proxies
 
 On a proxy, these describe the proxy itself.
 
-${metricsTable(nodeMetrics.filter(({ name }) => sharedMetrics.test(name)))}
+${metricsList(nodeMetrics.filter(({ name }) => sharedMetrics.test(name)))}
 
 ## Proxies
 
-${metricsTable(ofProxies)}
+${metricsList(ofProxies)}
 `;
 }
 
-function metricsTable(metrics: readonly Metric[]): string {
+function metricsList(metrics: readonly Metric[]): string {
   // Definitions do not declare their labels. The promises record them from a running cluster.
   const promises = [...readRecords().values()].flat().join('\n');
-  const rows = metrics.map(({ name, type, help }) => {
+  const items = metrics.map(({ name, type, help }) => {
     const matches = promises.matchAll(new RegExp(`^metric \\w+ ${name} label (\\w+)$`, 'gm'));
     const labels = new Set(Array.from(matches, ([, label]) => `\`${label}\``));
-    return [`\`${name}\``, type, [...labels].sort().join(', '), escapeText(help)];
+    return `- \`${name}\` (${[type, ...[...labels].sort()].join(', ')}): ${escapeText(help)}`;
   });
-  return table(['metric', 'type', 'labels', 'description'], rows);
+  return items.join('\n');
 }

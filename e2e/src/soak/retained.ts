@@ -13,7 +13,7 @@ import { LOGIN_PREFIX } from './traffic.ts';
 
 const MEBIBYTE = 1_048_576;
 
-/** From "Disk" in docs/operating/sizing.md and "Schedule" in docs/reference/backups.md, with the default options. */
+/** From "Disk" in docs/reference/resources.md and "Schedule" in docs/reference/backups.md, with the default options. */
 export const manual = {
   /** Besides the ID. "About 40" is taken as at most 48. */
   tombstoneBytes: 48,

@@ -65,7 +65,7 @@ export const frameworks: Readonly<Record<string, Toolchain>> = {
   nitro: {
     packages: ['nitropack@2.14.0'],
     async check(project) {
-      const examples = await examplesOf(project, 'docs/using/stores.md');
+      const examples = await examplesOf(project, 'docs/reference/stores.md');
       const config = examples.find((code) => code.includes('defineNitroConfig')) ?? '';
       for (const noExternals of [false, true]) {
         const added = `noExternals: ${noExternals}, prerender: { routes: ['/prerendered'], failOnError: true },`;

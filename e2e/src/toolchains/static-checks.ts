@@ -6,8 +6,7 @@ import { examplesOf, type Toolchain } from './project.ts';
 const adapters = ['express-session', 'fastify-session', 'koa-session', 'hono-session', 'react-router'];
 const libraries = ['client', 'session-store', 'keyv', 'unstorage', 'better-auth', 'node', 'backup'];
 const pages = [
-  'README.md',
-  ...['web-sessions', 'client', 'events', 'transactions'].map((name) => `docs/using/${name}.md`),
+  ...['web-sessions', 'client', 'events'].map((name) => `docs/using/${name}.md`),
   ...[...adapters, ...libraries].map((name) => `${packageFolder(name)}/README.md`),
 ];
 

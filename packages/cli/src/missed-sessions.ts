@@ -54,7 +54,7 @@ export async function missedSessionWarnings(
       if (deletion.prefix === undefined) warnings.push(...verdict.withoutPackage.map(withoutPackageWarning));
     } else if (hasUserless) {
       warnings.push(
-        'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/redis-users.md',
+        'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/without-a-package.md',
       );
     } else {
       warnings.push(

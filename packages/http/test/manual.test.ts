@@ -7,7 +7,9 @@ import { skip } from '../../../test-kit/src/skip.ts';
 import { statusOf } from '../src/exchange/http-response.ts';
 import { useHttpNode } from './http-node.ts';
 
-const page = readFileSync(new URL('../../../docs/using/http-api.md', import.meta.url), 'utf8');
+const page = ['using/http-api', 'reference/http']
+  .map((name) => readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), 'utf8'))
+  .join('');
 const blocks = [...page.matchAll(/```sh\n(.*?)```/gs)].map(([, block = '']) => block);
 const areThere = [
   ['curl', '--version'],

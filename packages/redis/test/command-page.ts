@@ -11,18 +11,18 @@ const introduction = `# Redis commands
 
 Holdfast accepts the commands below, grouped by the [permission](../operating/access-control.md#roles) that they
 require. Any other command returns an error. See also the
-[differences from Redis](../using/redis.md#differences-from-redis).
+[differences from Redis](redis.md#differences-from-redis).
 
 Administrative commands support only some subcommands. \`CLUSTER\` and \`ASKING\` need a proxy in
-[cluster mode](../operating/proxy.md#cluster-mode).
+[cluster mode](proxy.md#cluster-mode).
 \`FUNCTION\` accepts only \`LIST\` and \`FLUSH\`, and no functions can be loaded. \`CLIENT\` includes \`TRACKING\`,
-\`CACHING\`, \`GETREDIR\` and \`TRACKINGINFO\` for [client-side caching](../using/redis-caching.md). It also includes
-[\`REPLY\`](../using/redis.md#commands-without-replies) and [\`NO-TOUCH\`](../using/redis.md#reads-that-are-not-accesses).
+\`CACHING\`, \`GETREDIR\` and \`TRACKINGINFO\` for [client-side caching](redis-caching.md). It also includes
+[\`REPLY\`](redis.md#commands-without-replies) and [\`NO-TOUCH\`](redis.md#reads-that-are-not-accesses).
 
 These commands reply \`OK\` and change nothing, because libraries and tools send them to any server:
 
 - \`READONLY\`, \`READWRITE\` and \`CLIENT CAPA\`: every node serves reads and writes.
-- \`CLIENT NO-EVICT\`: no client is exempt from being disconnected when the [memory budget](../operating/sizing.md#memory-budget) runs out.
+- \`CLIENT NO-EVICT\`: no client is exempt from being disconnected when the [memory budget](resources.md#memory-budget) runs out.
 - \`CONFIG RESETSTAT\`: counters only grow.
 - \`CONFIG SET\` of a limit of Redis's encodings, such as \`hash-max-listpack-entries\`: Holdfast has other encodings.
 
@@ -36,7 +36,7 @@ const collections = `## Collections
 - One command can read a [limited](limits.md) number of members, and fails after 1.5 s.
   A failed command writes nothing. Read larger collections in ranges, or with \`HSCAN\`, \`SSCAN\` or
   \`ZSCAN\`, whose cursors work on every node.
-- [Blocking commands](../using/redis-blocking.md) are woken through any node, and pop in a write of their own.
+- [Blocking commands](redis-blocking.md) are woken through any node, and pop in a write of their own.
 - Counting, trimming, renaming and deleting work at any size.
 - Small sets of integers are returned in insertion order, whereas Redis sorts them.
 - Integer scores up to 2^62 are printed in full, and others with the fewest digits that identify them. Redis occasionally prints more.

@@ -27,10 +27,11 @@ const captures = (text: string, pattern: RegExp): string[] =>
   [...text.matchAll(pattern)].map(([, first = '']) => first);
 const sourceOf = (paths: readonly string[]): string =>
   [...sources].flatMap(([file, text]) => (paths.some((path) => file.startsWith(path)) ? text : [])).join('\n');
-const sectionOf = (page: string, heading: string): string =>
-  pages.get(page)?.split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
+const sectionIn = (text: string, heading: string): string =>
+  text.split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
+const sectionOf = (page: string, heading: string): string => sectionIn(pages.get(page) ?? '', heading);
 
-const table = sectionOf('internals/simulation.md', 'Guarantees and their checks');
+const table = sectionIn(readFileSync(new URL('../README.md', import.meta.url), 'utf8'), 'Guarantees and their checks');
 const rows = captures(table, /^\| (\[.*) \|$/gm).map((line) => {
   const [guarantee = '', operations = '', routes = '', clients = '', checks = ''] = line.split(/ +\| /);
   return {
@@ -42,7 +43,7 @@ const rows = captures(table, /^\| (\[.*) \|$/gm).map((line) => {
   };
 });
 
-describe('the table of guarantees in simulation.md', () => {
+describe('the table of guarantees in the README', () => {
   it('has a row for each section on guarantees in the manual', () => {
     const concepts = captures(sectionOf('concepts.md', 'Guarantees'), /^### (.+)/gm);
     assert.ok(concepts.includes('Durability'));
@@ -52,7 +53,7 @@ describe('the table of guarantees in simulation.md', () => {
       ...others.map((page) => `${page}#guarantees`),
     ];
     assert.deepEqual(
-      links.filter((link) => !table.includes(`(../${link})`)),
+      links.filter((link) => !table.includes(`(../../docs/${link})`)),
       [],
     );
   });

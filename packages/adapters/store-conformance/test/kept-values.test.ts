@@ -105,7 +105,7 @@ describe('values in sessions', () => {
 
 /** The tables of a page about using Holdfast: what stands behind the first cell of each row. */
 async function tableRows(page: string): Promise<ReadonlyMap<string | undefined, readonly string[]>> {
-  const text = await readFile(new URL(`../../../../docs/using/${page}.md`, import.meta.url), 'utf8');
+  const text = await readFile(new URL(`../../../../docs/reference/${page}.md`, import.meta.url), 'utf8');
   const rows = text.split('\n').map((line) => line.split(' | ').map((cell) => cell.replace(/^\| | *\|$/g, '').trim()));
   return new Map(rows.map(([name, ...cells]) => [name, cells]));
 }

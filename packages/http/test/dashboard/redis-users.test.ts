@@ -5,7 +5,7 @@ import { useRedisNode } from '../../../../test-kit/src/redis-node.ts';
 describeInBrowser('the dashboard of a Redis application', (browser) => {
   const server = useRedisNode({ http: { listen: '127.0.0.1:0' } });
   const databases = [server.connect(), server.connect({ db: 3 })];
-  const hint = /Some sessions have no user.*redis-users\.md/;
+  const hint = /Some sessions have no user.*without-a-package\.md/;
 
   before(async () => {
     for (const db of [0, 3]) {

@@ -52,7 +52,7 @@ export function reusedIdsFinding(policy: ObservedPolicy, withinMs: number): Titl
   const text =
     `The policy for ${describePolicy(policy)} ${what} ${duration(ageMs)} ago. ` +
     'An application probably reuses IDs, so its users cannot log in again, or the keys are not sessions: see ' +
-    'docs/operating/policies.md#repair-a-wrong-policy. This unblocks the keys at once, but lets a slow request undo a logout:';
+    'docs/using/without-a-package.md#repair-a-wrong-policy. This unblocks the keys at once, but lets a slow request undo a logout:';
   const command = policySetCommand({ ...policy, stayDeletedMs: UNBLOCKING_MS });
   return warning('policy-late-drops', 'a policy drops writes long after a deletion', text, command);
 }

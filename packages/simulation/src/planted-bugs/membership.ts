@@ -112,7 +112,7 @@ export const membershipBugs: readonly PlantedBug[] = [
   },
   {
     name: 'drain counts a voter without disk space',
-    source: 'docs/operating/members.md',
+    source: 'docs/reference/nodes.md',
     breaks: 'after an approved stop, every write that adds data is refused',
     patches: [
       { file: 'packages/node/src/procedures/assessment.ts', find: 'if (!node.hasDiskSpace)', replace: 'if (false)' },

@@ -180,7 +180,7 @@ import type { Clock } from '../time/clock.ts';`,
   },
   {
     name: 'eviction is not checked again at apply',
-    source: 'docs/operating/quotas.md',
+    source: 'docs/reference/quotas.md',
     breaks: 'a session that is read after the leader chose it is evicted',
     patches: [
       {
@@ -194,7 +194,7 @@ import type { Clock } from '../time/clock.ts';`,
   },
   {
     name: 'quota baseline includes later writes',
-    source: 'docs/operating/quotas.md',
+    source: 'docs/reference/quotas.md',
     breaks: 'writes between the creation of a quota and its scan are counted twice',
     patches: [
       {
@@ -208,7 +208,7 @@ import type { Clock } from '../time/clock.ts';`,
   },
   {
     name: 'quotas ignore collections',
-    source: 'docs/operating/quotas.md',
+    source: 'docs/reference/quotas.md',
     breaks: 'new lists and sorted sets take a scope over its quota',
     patches: [
       {

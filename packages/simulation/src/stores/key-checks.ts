@@ -1,4 +1,4 @@
-/** Judges the key-value stores' guarantees in `docs/using/stores.md` from their calls and results. */
+/** Judges the key-value stores' guarantees in `docs/reference/stores.md` from their calls and results. */
 import { Violation } from '../invariants/violation.ts';
 import { type Call, describe } from './calls.ts';
 import { type Conditions, LONG_TTL_MS } from './conditions.ts';

@@ -14,7 +14,7 @@ const CANNOT_BE_UNDONE = 'This cannot be undone.';
 
 export const userlessNotes: Readonly<Record<Doubts['userless'], string>> = {
   none: '',
-  some: 'Some sessions have no user. That is normal for visitors and caches, but if one is a login, as after an import, this user may still be logged in: see docs/using/redis-users.md.',
+  some: 'Some sessions have no user. That is normal for visitors and caches, but if one is a login, as after an import, this user may still be logged in: see docs/using/without-a-package.md.',
   elsewhere:
     'Some keys look like the sessions of an application without a login package. They have no user, so they are neither listed nor deleted.',
   unknown: 'Not all sessions were examined. A login without a user would be neither listed nor deleted.',
