@@ -18,7 +18,7 @@ export interface Ending extends EventCursor {
   readonly details?: EndingDetails | undefined;
 }
 
-export interface EndingDetails {
+interface EndingDetails {
   readonly by: string | null;
   readonly reason: string | null;
   readonly addresses: readonly string[];
