@@ -21,6 +21,8 @@ function mayEndSessions(command: ListenerWrite | TxnOperation | Effect): boolean
   switch (command.type) {
     case 'store':
       return command.userLimit !== null;
+    case 'save':
+      return command.labels !== null && command.labels.userLimit !== null;
     case 'txn':
       return command.thenDo.some(mayEndSessions) || command.elseDo.some(mayEndSessions);
     case 'effects':
