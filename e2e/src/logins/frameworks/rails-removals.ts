@@ -52,7 +52,7 @@ export const removals: readonly Removal[] = [
     'lasting if @store',
     'lasting if login.secrets.none? || @store',
   ),
-  removal('rule-12', 'a refusal without a new cookie', 'guards', 'guards.find(&:refused?)&.drop_empty_session', ''),
+  removal('rule-12', 'dropping an empty session', 'guards', 'guards.find(&:refused?)&.drop_empty_session', ''),
   removal('rule-13', 'pending records', 'records', "'machine' : 'pending'", "'machine' : nil"),
   removal('rule-14', 'the proof by a password', 'devise_proof', 'verified.include?(user)', 'nil?'),
   removal('rule-14', "the password's owner", 'devise_proof', 'verified.include?(user)', 'verified.any?'),
