@@ -67,6 +67,8 @@ export async function takeSessionPictures(browser: Browser): Promise<void> {
   await page.goto(new URL('#/sessions', await node.httpOrigin()).href);
   await take('dashboard-sessions', 'logged in');
   await page.getByRole('link', { name: ann }).first().click();
+  // The pointer would otherwise open a device's tooltip.
+  await page.mouse.move(0, 0);
   await take('dashboard-user', 'The history is complete');
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.setViewportSize({ width: 390, height: 844 });
