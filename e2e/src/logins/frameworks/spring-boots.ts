@@ -10,7 +10,7 @@ const session = (store: string): Replacements => ({
 /** For each version, the replacements in an application's sources and arguments. */
 export const boots = {
   '4.2': {},
-  '4.0': { [CURRENT]: '<version>4.0.10</version>' },
+  '4.0': { [CURRENT]: '<version>4.0.6</version>' },
   '3.5': {
     [CURRENT]: '<version>3.5.16</version>',
     ...session('data-redis'),
