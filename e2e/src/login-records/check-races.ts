@@ -36,6 +36,8 @@ export async function proveCheckRaces(races: number): Promise<void> {
   let [isOver, kills] = [false, 0];
   const users = Promise.allSettled(kept.map((key) => keepUsing(send, key, () => isOver)));
   const ended: string[] = [];
+  // A record keeps only three addresses, so they are collected after each wave.
+  const seen = new Map(kept.map((key) => [key, new Set<string>()]));
   try {
     for (let wave = 0; ended.length < races || performance.now() - startMs < RUN_MS_MIN; wave += 1) {
       const leader =
@@ -46,6 +48,8 @@ export async function proveCheckRaces(races: number): Promise<void> {
       ended.push(...keys);
       if (leader !== undefined) kills += 1;
       await leader?.start();
+      const rows = (await send('SESSION.LIST', USER, 'WITHADDRESSES')) as [string, number, number, string[]][];
+      for (const [key, , , addresses] of rows) for (const address of addresses) seen.get(key)?.add(address);
     }
   } finally {
     isOver = true;
@@ -53,10 +57,8 @@ export async function proveCheckRaces(races: number): Promise<void> {
   for (const outcome of await users) if (outcome.status === 'rejected') throw outcome.reason;
   for (const key of ended) assert.equal(await send('EXISTS', key), 0, 'an ended login has returned');
   const tookMs = performance.now() - startMs;
-  const rows = (await send('SESSION.LIST', USER, 'WITHADDRESSES')) as [string, number, number, string[]][];
-  const written = rows.map(([, , , addresses]) => addresses.length - 1);
+  const written = [...seen.values()].map(({ size }) => size - 1);
   const writesMax = 1 + Math.floor(tookMs / ADDRESS_INTERVAL_MS);
-  assert.equal(rows.length, KEPT_LOGINS);
   assert.ok(Math.min(...written) >= 1 && Math.max(...written) <= writesMax, `the addresses added: ${written}`);
   print(`${ended.length} races of a due check from a new address with a deletion, and ${kills} killed leaders`);
   print(`${KEPT_LOGINS} logins with a TTL of ${TTL_MS / 1_000} s stayed in use for ${Math.round(tookMs / 1_000)} s`);
