@@ -62,12 +62,6 @@ export type CaseName =
   | 'lost-quorum'
   | 'proxy-restart';
 
-/** The rules that the packages for PHP, Ruby and Java do not follow yet. */
-export const casesOfLaterRules: readonly CaseName[] = ['rule-12', 'rule-14', 'rule-15', 'rule-16', 'rule-17'];
-
-/** The cases of reasons and addresses, for the `notYet` of a package that sends neither. */
-export const casesOfSupport: readonly CaseName[] = ['reasons', 'addresses', 'addresses-off'];
-
 /** Where the application gets the package: from a folder, from a file built from that folder, or from a git URL. */
 export type Origin = 'path' | 'file' | 'git';
 
