@@ -1,6 +1,6 @@
 /** The cases that concern Symfony alone, most of which real applications and add-ons have shown. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PhpSuite } from '../../applications/php-suites.ts';
 import { PASSWORD } from '../app.ts';
@@ -131,5 +131,12 @@ export async function startup(site: Site, suite: PhpSuite): Promise<void> {
   const refused = await build('TENANT_BUNDLE=', '-d', `auto_prepend_file=${changed}`);
   assert.notEqual(refused.code, 0, 'the bundle starts although firewalls work differently');
   assert.match(refused.stdout + refused.stderr, /Holdfast: Symfony \S+ has changed how/);
+  const settings = join(app.instance.directory, 'wrong.yaml');
+  for (const service of ['Missing', 'Responses']) {
+    await writeFile(settings, `holdfast: { user: ${service} }`);
+    const { stdout, stderr } = await build('TENANT_BUNDLE=');
+    assert.match(stdout + stderr, /holdfast\.user must name a service/);
+  }
+  await rm(settings);
   assert.match((await build('TENANT_BUNDLE=1')).stderr, /ShopMultiTenancyBundle is installed, but holdfast\.user/);
 }

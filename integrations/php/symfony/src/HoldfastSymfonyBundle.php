@@ -107,5 +107,18 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
         }
         $locator = ServiceLocatorTagPass::register($container, $firewalls);
         $container->getDefinition(Logins::class)->replaceArgument(1, $locator);
+        self::checkFunctions($container);
+    }
+
+    private static function checkFunctions(ContainerBuilder $container): void
+    {
+        $config = $container->getDefinition(Connections::class)->getArgument(0);
+        foreach (array_filter(['user' => $config['user'], 'user_limit' => $config['user_limit']]) as $option => $id) {
+            $isService = $container->has($id);
+            $class = $isService ? $container->getReflectionClass($container->findDefinition($id)->getClass()) : null;
+            if (!$isService || $class?->hasMethod('__invoke') === false) {
+                throw new LogicException("Holdfast: holdfast.$option must name a service with __invoke(), not $id.");
+            }
+        }
     }
 }
