@@ -4,10 +4,10 @@
  */
 import { idOf, type Login } from './records.ts';
 
-/** The server ignores a new address for a minute after another one, so each is repeated once that has passed. */
-const RETRY_MS = 61_000;
-/** Three later addresses displace one, which is therefore repeated while it is in use. */
-const REPEAT_MS = 600_000;
+/** No reply tells whether an address was recorded: the write can fail, and the server takes only one a minute. */
+const REPEAT_MS = 61_000;
+/** The record was created with the login's address, which it loses only to three later ones. */
+const LOGIN_REPEAT_MS = 600_000;
 const ENTRIES_MAX = 50_000;
 
 export class SentAddresses {
@@ -19,13 +19,10 @@ export class SentAddresses {
     const key = `${idOf(login)} ${address}`;
     const [dueMs, nowMs] = [this.#dueMs.get(key), Date.now()];
     if (dueMs !== undefined && nowMs < dueMs) return false;
-    // The record was created with the address of the login.
-    const isSent = dueMs !== undefined || address !== login.address;
-    // After a long pause, the address may be new to the record again.
-    const isNew = dueMs === undefined ? isSent : nowMs - dueMs > REPEAT_MS;
+    const isOfLogin = address === login.address;
     this.#dueMs.delete(key);
-    this.#dueMs.set(key, nowMs + (isNew ? RETRY_MS : REPEAT_MS));
+    this.#dueMs.set(key, nowMs + (isOfLogin ? LOGIN_REPEAT_MS : REPEAT_MS));
     if (this.#dueMs.size > ENTRIES_MAX) this.#dueMs.delete(this.#dueMs.keys().next().value as string);
-    return isSent;
+    return !isOfLogin || dueMs !== undefined;
   }
 }

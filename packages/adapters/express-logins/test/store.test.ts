@@ -138,7 +138,7 @@ describe("expressLogins and the sessions' store", () => {
     assert.deepEqual(names, ['SESSION.CREATE', 'SESSION.CREATE', 'SESSION.CHECK', 'SESSION.END', 'DEL', 'DEL']);
   });
 
-  it('sends a new address once, and again when the server would take it', async () => {
+  it('sends a new address once a minute, because the server may not have taken it', async () => {
     const { commands, options } = watchedClient();
     const [store, { now }] = [new session.MemoryStore(), Date];
     const logins = expressLogins({ ...options, store });
@@ -157,7 +157,10 @@ describe("expressLogins and the sessions' store", () => {
       assert.deepEqual(await pagesFrom('192.0.2.2'), [4, ['192.0.2.2', '192.0.2.1']]);
       assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.2', '192.0.2.1']]);
       laterMs = 61_000;
-      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.3', '192.0.2.2', '192.0.2.1']]);
+      assert.deepEqual(await pagesFrom('192.0.2.4'), [4, ['192.0.2.4', '192.0.2.2', '192.0.2.1']]);
+      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.4', '192.0.2.2', '192.0.2.1']]);
+      laterMs += 61_000;
+      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.3', '192.0.2.4', '192.0.2.2']]);
     } finally {
       Date.now = now;
     }
