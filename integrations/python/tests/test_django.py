@@ -1,8 +1,10 @@
 """What the conformance test cannot see over HTTP. These tests use the stand-in, as an application's own tests would."""
 
 import asyncio
+import gc
 import pickle
 import time
+import weakref
 from datetime import timedelta
 from unittest.mock import patch
 
@@ -82,6 +84,14 @@ def view(request, action=""):
     return HttpResponse(name)
 
 
+def own_sessions(get_response):
+    def middleware(request):
+        request.session = SessionStore(request.COOKIES.get("sessionid"))
+        return get_response(request)
+
+    return middleware
+
+
 urlpatterns = [path("", view), path("<action>", view)]
 CACHE_ENGINE = {**OPTIONS, "ENGINE": "django.contrib.sessions.backends.cache"}
 
@@ -128,6 +138,21 @@ class SessionTest(Case):
         client.get("/read", {"key": other.session.session_key}, REMOTE_ADDR="192.0.2.1")
         addresses = [logins.devices_of(user)[0].addresses for user in User.objects.order_by("pk")]
         self.assertEqual(addresses, [("192.0.2.1",), ()])
+
+    def test_a_session_from_another_middleware_gets_the_address(self):
+        for at, first in enumerate(([], settings.MIDDLEWARE[:1])):
+            user = User.objects.create(username=f"bob{at}")
+            with self.settings(MIDDLEWARE=[*first, f"{__name__}.own_sessions", settings.MIDDLEWARE[1]]):
+                logged_in(user).get("/", REMOTE_ADDR="192.0.2.1")
+            self.assertEqual(logins.devices_of(user)[0].addresses, ("192.0.2.1",))
+
+    def test_frees_a_request_to_which_its_environment_refers(self):
+        request = logged_in(self.ann).get("/").wsgi_request
+        request.META["shop.request"] = request
+        session = weakref.ref(request.session)
+        del request
+        gc.collect()
+        self.assertIsNone(session())
 
     def test_reads_the_sessions_of_the_wrapped_engine(self):
         earlier = db.SessionStore()

@@ -16,6 +16,8 @@ from .._errors import LoginsError
 from .._logins import logger
 
 if TYPE_CHECKING:
+    from django.http import HttpRequest
+
     from ._session import CheckedSession
 
 
@@ -23,6 +25,8 @@ if TYPE_CHECKING:
 class Context:
     is_request: bool = False
     """False in a job, a test or a WebSocket."""
+    request: HttpRequest | None = None
+    """It is known once a middleware has created its session."""
     verified_user: Any = None
     """The object whose `check_password` has last succeeded."""
     authenticated_id: str | None = None
@@ -39,6 +43,11 @@ class Context:
         """The sessions that are still in use, oldest first."""
         return [session for reference in self._sessions.valuerefs() if (session := reference()) is not None]
 
+    def address_of(self, session: CheckedSession) -> str | None:
+        """None for any session but the request's own."""
+        request = self.request
+        return request.META.get("REMOTE_ADDR") if request and getattr(request, "session", None) is session else None
+
     def at_end(self, step: Callable[[], None]) -> None:
         """Runs the step after the response, and at once outside a request."""
         if self.is_request:
@@ -53,6 +62,7 @@ class Context:
                 step()
             except LoginsError:
                 logger.exception("A login that Django has ended stays in the list of devices until it expires.")
+        self.request = None
 
 
 _context: ContextVar[Context | None] = ContextVar("holdfast_logins", default=None)

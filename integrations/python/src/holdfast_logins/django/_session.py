@@ -6,7 +6,8 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
-from typing import TYPE_CHECKING, Any
+from types import FrameType
+from typing import Any
 
 from asgiref.sync import sync_to_async
 from django.conf import settings
@@ -15,17 +16,14 @@ from django.contrib.auth import BACKEND_SESSION_KEY, HASH_SESSION_KEY, SESSION_K
 from django.contrib.sessions.backends.base import SessionBase
 from django.core.exceptions import ObjectDoesNotExist
 from django.dispatch import receiver
+from django.http import HttpRequest
 
 from .._errors import ConfigurationError, NotLoggedInError
 from .._login import SESSION_FIELD, Login, user_id
 from .._logins import has_ttl_for
-from ._addresses import address_of, note_request
 from ._context import current_context
 from ._settings import OWN_ENGINE, get_logins, is_test_with_stand_in, option
 from ._users import lazy_user
-
-if TYPE_CHECKING:
-    from django.http import HttpRequest
 
 WRONG_ENGINE = f'Holdfast cannot see the logins of this session engine. Set SESSION_ENGINE to "{OWN_ENGINE}".'
 KNOWN_ENGINES = ("django.contrib.sessions.", OWN_ENGINE)
@@ -43,6 +41,18 @@ def _is_logout() -> bool:
     caller = sys._getframe(2)
     is_auth = caller.f_globals.get("__name__") in ("django.contrib.auth", "channels.auth")
     return not is_auth or caller.f_code.co_name.endswith("logout")
+
+
+def _creating_request() -> HttpRequest | None:
+    """
+    The request of the middleware that is creating a store. Django gives a store none. The scope that `request_started`
+    has under ASGI is no substitute, because it lacks a middleware's correction of the address.
+    """
+    caller: FrameType | None = sys._getframe(1)
+    while caller and caller.f_code.co_name == "__init__":
+        caller = caller.f_back
+    request = caller and caller.f_locals.get("request")
+    return request if isinstance(request, HttpRequest) else None
 
 
 def _forget_user(request: HttpRequest) -> None:
@@ -70,8 +80,10 @@ class CheckedSession(SessionBase):
         self._is_replacing_key = False
         self._record_users: dict[str, str] = {}
         self.is_machine = False
-        current_context().add_session(self)
-        note_request(self)
+        context = current_context()
+        context.add_session(self)
+        if context.is_request and context.request is None:
+            context.request = _creating_request()
 
     def load(self) -> dict[str, Any]:
         # The request has already failed, and its error page gets no user.
@@ -188,7 +200,8 @@ class CheckedSession(SessionBase):
         # If this request has created the record, only its own `Login` knows that the check is no return.
         login = next((one.login for one in current_context().sessions() if one.login == login), None) or login
         keeps_expiry = not self._renews_when_loaded()
-        is_admitted = get_logins().admit(login, keeps_expiry=keeps_expiry, address=address_of(self), forget=self.clear)
+        address = current_context().address_of(self)
+        is_admitted = get_logins().admit(login, keeps_expiry=keeps_expiry, address=address, forget=self.clear)
         return login if is_admitted else None
 
     def _renews_when_loaded(self) -> bool:
