@@ -160,6 +160,12 @@ describe('queries', () => {
     assert.deepEqual([due(null, 0.01, 900), due(5_000, 0.01, 900)], [false, true]);
   });
 
+  it('tell the time of that access, even if the counter has no room for it', () => {
+    record = { ...recordOf(1_100), ttlMs: 1_000 };
+    serve(1, { type: 'touch-due', id: 's', ttlMs: null, skipBelow: 0.5 }, 400);
+    assert.equal((target.responses.get(1) as Answers['touch-due']).metadata.lastAccessedAt, 400);
+  });
+
   it('return nothing for an expired session', () => {
     record = { ...recordOf(100), ttlMs: 1_000 };
     serve(1, { type: 'touch-due', id: 's', ttlMs: null, skipBelow: 0.01 }, 100);

@@ -209,8 +209,12 @@ export class Queries {
     }
     if (query.type === 'touch-due') {
       const isDue = isTouchDue(record, query, nowMs);
-      if (!isDue && (query.user ?? record.user) === record.user) accesses.see(record, nowMs);
-      read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataWith(record, accesses.pending(record)) });
+      const isAccess = !isDue && (query.user ?? record.user) === record.user;
+      if (isAccess) accesses.see(record, nowMs);
+      // A full counter drops the access, but the caller still needs its time, to decide on a write.
+      const { count, lastAccessedAt } = accesses.pending(record);
+      const uncounted = { count, lastAccessedAt: Math.max(lastAccessedAt, isAccess ? nowMs : 0) };
+      read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataWith(record, uncounted) });
       return;
     }
     const isSkipped = record.collectionBytes > 0 && 'skipsCollection' in query && query.skipsCollection === true;
