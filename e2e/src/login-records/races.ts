@@ -74,8 +74,10 @@ class Site {
     this.ended.push(login);
   }
 
+  /** With KEEPTTL, a pending record evicts in one write, and becomes a device in another. */
   async check({ key, user }: Login, redis = this.#any()): Promise<boolean> {
-    return (await this.#send(redis, 'SESSION.CHECK', key, user)) === 1;
+    const options = randomInt(3) === 0 ? [] : ['KEEPTTL'];
+    return (await this.#send(redis, 'SESSION.CHECK', key, user, ...options)) === 1;
   }
 
   async #logInAndReturn(redis: Redis, user: string, limit: number): Promise<Login> {
