@@ -53,6 +53,10 @@ describe('the token and the reason of an ending', function () {
     deleteByUser: ({ user }) => shop.native.deleteByUser(user, options),
     deleteMatching: ({ user }) => shop.native.deleteMatching({ user, tag: 'address:192.0.2.7' }, options),
     'a store over a limit': ({ id, user }) => shop.native.store(`${id}+`, 1, { user, userLimit: limit, ...options }),
+    'a save over a limit': async ({ id, user }) => {
+      const { revision } = await shop.native.store(`${id}+`, {});
+      await shop.native.save(`${id}+`, revision, {}, { labels: { user, userLimit: limit }, ...options });
+    },
     'DELETE of a session': ({ id }) => shop.http(`DELETE /v1/sessions/${id}?${query}`),
     'DELETE with a revision': ({ id, revision }) =>
       shop.http(`DELETE /v1/sessions/${id}?ifRevision=${revision}&${query}`),
