@@ -10,7 +10,8 @@ const RETENTION_MS = 1_500;
 const [USER, DEVICE, ADDRESS] = ['ann-4711', 'Phone-of-Ann', '192.0.2.77'];
 const personal = new RegExp([USER, DEVICE, ADDRESS].join('|'));
 const paths = [
-  ...[`history?user=${USER}`, 'sessions?withData&db=all', 'stats', 'slowlog', 'cluster'],
+  ...[`history?user=${USER}`, 'history?since=1d', `devices?user=${USER}`, `devices/history?user=${USER}`],
+  ...['sessions?withData&db=all', 'stats', 'slowlog', 'cluster'],
   ...Array.from({ length: 12 }, (_, at) => `events?touches&fromRevision=${at + 1}`),
 ].map((path) => `/v1/${path}`);
 
@@ -26,7 +27,7 @@ async function sources(node: EmbeddedNode, redis: Redis): Promise<string[]> {
     let text = '';
     for (let part = await reader.read(); !part.done; part = await reader.read()) text += Buffer.from(part.value);
     clearTimeout(timer);
-    // The history repeats the user that was asked for.
+    // The history and the list of devices repeat the user that was asked for.
     texts.set(path.replace(/\?.*/, '') + texts.size, text.replace(`{"user":"${USER}"`, ''));
   };
   await Promise.all([...paths, '/metrics'].map(get));
@@ -58,12 +59,13 @@ for (const backend of ['disk', 'memory']) {
             await redis.call('SESSION.CREATE', key, USER, value, 'PX', 60_000, 'DEVICE', DEVICE, 'ADDRESS', ADDRESS);
           await redis.call('SESSION.CHECK', 'shop:login:1', USER, 'PX', 600_000);
           const whileLoggedIn = await sources(node, redis);
-          assert.ok(whileLoggedIn.includes('/v1/sessions'), `${whileLoggedIn}`);
+          for (const name of ['/v1/sessions', '/v1/devices'])
+            assert.ok(whileLoggedIn.includes(name), `${whileLoggedIn}`);
           await redis.call('SESSION.END', 'shop:login:2', 'REASON', `asked by ${USER}`);
           assert.equal(await node.client().deleteByUser(USER, { reason: 'erasure request' }), 1);
           const remaining = await sources(node, redis);
           assert.ok(
-            remaining.every((name) => ['/v1/events', '/v1/history'].includes(name)),
+            remaining.every((name) => ['/v1/events', '/v1/history', '/v1/devices/history'].includes(name)),
             `${remaining}`,
           );
           await sleep(RETENTION_MS + 100);
