@@ -29,6 +29,12 @@ describe('holdfast history', () => {
     });
   }
 
+  it('keeps the positions of the first six columns in a pipe, on which scripts rely', async () => {
+    const { stdout } = await run('history --user ann', { items: [{ ...item, device: 'phone' }] });
+    const [endedAt, createdAt, lastAccessedAt] = [60_000, 1_000, 2_000].map((ms) => new Date(ms).toISOString());
+    assert.deepEqual(stdout.split('\t').slice(0, 6), [endedAt, 'deleted', 'phone', '5', createdAt, lastAccessedAt]);
+  });
+
   it('names the exact user for whom it finds nothing', async () => {
     const { stdout, stderr } = await run('history --user ann\u001b', {});
     assert.equal(stdout, '');
