@@ -91,7 +91,7 @@ const removals: readonly Removal[] = [
   removal('rule-16', 'noticing a reset', [events, "PasswordReset::class => 'passwordReset',", '']),
   removal('guards', 'the other guards', [core, '$required = [$name => $chain] + $required + $other->required;', '']),
   removal('guards', 'withdrawing "remember me"', [guard, '$this->cookies->withdraw();', '']),
-  removal('guards-return', 'resuming the record', [core, '$this->others()[$name]->suspended = $chain;', '']),
+  removal('guards-return', 'resuming the record', [core, '$other->suspended = $chain;', '']),
   removal('guards-independent', 'noticing a registration', [events, "Registered::class => 'authenticated',", '']),
   removal('guards-previous-release', 'refusing a lost requirement', [core, '? !$chain[0]->isImpersonation', '? true']),
   removal('open-page', 'keeping the CSRF token', [guard, 'session()->migrate(true);', 'session()->regenerate(true);']),

@@ -96,7 +96,28 @@ trait AcrossGuards
     private function suspendRequired(): void
     {
         foreach ($this->required as $name => $chain) {
-            $this->others()[$name]->suspended = $chain;
+            $other = $this->others()[$name];
+            $other->suspended = $chain;
+            // That login may itself be an impersonation, which still requires its administrator after the return.
+            if ($other->chain === []) {
+                $other->loadRequired($chain);
+            }
+        }
+    }
+
+    /**
+     * A new device without proof continues the same user's logins in the other guards. It is no more recently
+     * authenticated than they are, and ends if they have ended. Checking after the creation misses no deletion.
+     */
+    private function continueOthers(Login $new): void
+    {
+        foreach ($this->others() as $other) {
+            foreach ($other->held() as $login) {
+                $this->authenticatedAt = min($this->authenticatedAt, $other->authenticatedAt);
+                if (!$other->exists($login)) {
+                    $this->records->end($new, Reason::APPLICATION);
+                }
+            }
         }
     }
 

@@ -265,6 +265,9 @@ abstract class SessionLogins
         } elseif ($kept !== $this->chain) {
             $this->authenticatedAt = 0;
         }
+        if ($isNew && !$isAuthenticated && !$isImpersonation) {
+            $this->guarded(fn () => $this->continueOthers($kept[0]));
+        }
         $this->coveredTtl = $isNew && count($kept) === 1 ? $ttl : $this->coveredTtl;
         $this->required = end($kept)->isImpersonation ? $required : [];
         [$this->chain, $this->suspended, $this->ended] = [$kept, [], []];
