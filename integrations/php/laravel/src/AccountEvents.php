@@ -55,7 +55,11 @@ final class AccountEvents
         if (!$user instanceof Authenticatable || !self::isOfRequest($user) || !self::hasNewPassword($user)) {
             return;
         }
-        foreach (app(Guards::class)->of($user) as $guard) {
+        $guards = app(Guards::class)->of($user);
+        if (array_filter($guards, fn (GuardLogins $guard) => $guard->isAttempting($user)) !== []) {
+            return;
+        }
+        foreach ($guards as $guard) {
             $guard->passwordWasSaved($user);
         }
     }

@@ -133,6 +133,12 @@ final class GuardLogins extends SessionLogins
         }
     }
 
+    /** @internal Whether the guard is about to admit this user by the password, which it may first rehash. */
+    public function isAttempting(Authenticatable $user): bool
+    {
+        return $user === $this->guard->getLastAttempted() && $user !== $this->guard->getUser();
+    }
+
     /** @internal If this request is one of the user's devices, `settle` spares it, and ends the others. */
     public function passwordWasSaved(Authenticatable $user): void
     {
@@ -322,9 +328,9 @@ final class GuardLogins extends SessionLogins
         [$this->id, $this->isUnnamed] = [$this->textOf($id), false];
         $user = $this->userOf($account ?? $id);
         $isAuthenticated = $this->validated !== null && $this->validated === $id;
-        // A login can rehash the password, which is no change.
         if ($isAuthenticated || $user !== $this->user()) {
-            $this->password = null;
+            // A login can rehash the password, which is no change.
+            $this->password = $this->hasSavedPassword && $user === $this->user() ? $this->password : null;
             session()->forget(self::PASSWORD_CONFIRMED);
         }
         Tenants::report();

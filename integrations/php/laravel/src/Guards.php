@@ -90,9 +90,9 @@ final class Guards
             if (!$provider instanceof EloquentUserProvider) {
                 return get_debug_type($provider->retrieveById($user->getAuthIdentifier())) === get_debug_type($user);
             }
-            $model = $provider->createModel();
+            $model = $provider->getModel();
 
-            return $user instanceof $model && $user->getTable() === $model->getTable();
+            return $user instanceof $model && $user->getTable() === $provider->createModel()->getTable();
         };
 
         return array_map($this->guard(...), array_values(array_filter($this->names(), $provides)));

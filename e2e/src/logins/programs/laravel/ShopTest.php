@@ -298,6 +298,75 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertSame('ann', $this->visit('laptop', '/')['user']);
     }
 
+    public function testPasswordChangeBetweenAProofAndALogin(): void
+    {
+        Route::get('/change/and/log/in/{way}', function (string $way) {
+            $user = Auth::user();
+            if ($way === 'validate') Auth::validate(['name' => 'ann', 'password' => 'secret']);
+            $user->update(['password' => bcrypt('secret')]);
+            $way === 'validate' ? Auth::login($user) : Auth::attempt(['name' => 'ann', 'password' => 'secret']);
+        })->middleware('web');
+        foreach (['validate', 'attempt'] as $way) {
+            foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+            $this->visit('desk', "/change/and/log/in/$way")->assertOk();
+            $this->assertSame(['ann', null], [$this->visit('desk', '/')['user'], $this->visit('laptop', '/')['user']], $way);
+        }
+    }
+
+    public function testRehashInASecondGuardEndsNoDevice(): void
+    {
+        config(['auth.guards.admin.provider' => 'users']);
+        Route::get('/also/log/in', fn () => [auth('admin')->attempt(['name' => 'ann', 'password' => 'secret'])])->middleware(['web', 'auth']);
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        app('events')->listen(fn (Illuminate\Auth\Events\Validated $event) => $event->user->update(['password' => bcrypt('secret')]));
+        $this->visit('desk', '/also/log/in')->assertOk();
+        $this->assertSame('ann', $this->visit('laptop', '/')['user']);
+    }
+
+    public function testReturnThroughThreeGuardsStillRequiresTheFirst(): void
+    {
+        config(['auth.guards.staff' => ['driver' => 'session', 'provider' => 'admins']]);
+        Admin::open(2, 'sam');
+        Admin::open(3, 'own');
+        Route::get('/log/in/root', fn () => [auth('admin')->loginUsingId(1)])->middleware('web');
+        foreach (['with' => '/login/own?password=secret&guard=admin', 'without' => '/'] as $browser => $ownLogin) {
+            $paths = [$ownLogin, '/login/sam?password=secret&guard=staff', '/log/in/root', '/become/ann?quiet=1', '/leave?quiet=1'];
+            foreach ($paths as $path) $this->visit($browser, $path)->assertOk();
+            $this->assertSame([null, 'root'], $this->usersOf($browser), $browser);
+            $this->visit('laptop', '/end-all/2?guard=staff')->assertOk();
+            $this->assertSame([null, null], $this->usersOf($browser), $browser);
+        }
+    }
+
+    public function testEndedLoginDoesNotMoveToAGuardOfTheSameUsers(): void
+    {
+        config(['auth.guards.admin.provider' => 'users']);
+        Route::get('/move/to/web', function () {
+            $user = auth('admin')->user();
+            app(Holdfast\Laravel\Guards::class)->records('admin')->endAll('1');
+            if (request('out')) auth('admin')->logout();
+            Auth::login($user, true);
+        })->middleware('web');
+        foreach (['', '?out=1'] as $query) {
+            $this->visit('desk', '/login/ann?password=secret&guard=admin');
+            $this->visit('desk', "/move/to/web$query")->assertOk();
+            $this->assertSame([null, null], $this->usersOf('desk'));
+        }
+    }
+
+    public function testLoginInAGuardOfTheSameUsersConfirmsNoPassword(): void
+    {
+        config(['auth.guards.admin.provider' => 'users']);
+        foreach (['/login/ann?password=secret', '/age', '/streamed/ann?guard=admin'] as $path) $this->visit('desk', $path)->assertOk();
+        $this->visit('desk', '/others?guard=admin')->assertForbidden();
+    }
+
+    public function testUnusedGuardWithoutItsModel(): void
+    {
+        config(['auth.providers.admins.model' => 'App\Models\Removed']);
+        $this->visit('desk', '/sign-up/ann')->assertOk();
+    }
+
     public function testWrongLimit(): void
     {
         config(['holdfast.limit' => 'two']);
