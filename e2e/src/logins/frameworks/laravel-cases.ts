@@ -180,6 +180,9 @@ async function longRunningWorker(site: Site): Promise<void> {
     assert.equal(await worker.user(laptop), ann.name, 'the worker did not recover');
     await site.servers.restartProxies(false, async () => {});
     await worker.call(new Browser(), `login/${ann.name}`, { password: PASSWORD });
+    await site.servers.restartProxies(false, async () => {});
+    await worker.call(new Browser(), `reset/${ann.name}`);
+    assert.deepEqual(await site.keys(ann), [], 'a login outlived a reset');
   }
 }
 

@@ -18,8 +18,8 @@ final class RedisConnection implements Connection
 {
     /** In seconds. It outlasts the proxy's timeout. */
     public const TIMEOUT = 10;
-    /** The commands whose second run has the same effect and reply. */
-    private const REPEATABLE = ['SESSION.CHECK', 'SESSION.CREATE', 'SESSION.LIST'];
+    /** The commands with which a request or a job can begin. A second run can at worst count fewer deletions. */
+    private const REPEATABLE = ['SESSION.CHECK', 'SESSION.CREATE', 'SESSION.LIST', 'SESSION.DELUSER'];
 
     private ?object $client = null;
 
