@@ -99,6 +99,7 @@ export const removal = (name: Removal['case'], what: string, ...edits: Removal['
 });
 
 const logins = 'logins/src/SessionLogins.php';
+const calls = 'logins/src/DeviceCalls.php';
 const records = 'logins/src/Records.php';
 
 /** Both packages have these rules from `holdfast/logins`. */
@@ -117,9 +118,9 @@ export const sharedRemovals: readonly Removal[] = [
     '$this->guarded($check))) { throw new HttpException(401);',
   ]),
   removal('rule-5', 'the log of refusals', [logins, '$this->logger->warning(', 'strlen(']),
-  removal('rule-6', 'a new secret', [logins, '$this->records->renew($login)', '$login']),
+  removal('rule-6', 'a new secret', [calls, '$this->records->renew($login)', '$login']),
   removal('rule-6', 'stopping if the record is gone', [records, '$reply === 0 ? null : $renewed', '$renewed']),
-  removal('rule-6', 'recent authentication', [logins, '$this->isConfirmed() ? $login', 'true ? $login']),
+  removal('rule-6', 'recent authentication', [calls, '$this->isConfirmed() ? $login', 'true ? $login']),
   removal('rule-7', "the administrator's record", [logins, 'withRequired($chain)', 'withRequired([end($chain)])']),
   removal('rule-7', 'a record outside the limit', [
     logins,

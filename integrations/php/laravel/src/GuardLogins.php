@@ -25,6 +25,7 @@ final class GuardLogins extends SessionLogins
     private readonly SessionGuard $guard;
     private readonly string $field;
     private readonly RememberCookies $cookies;
+    private readonly PasswordWatch $password;
     /** The ID in the guard's session that this object has dealt with. */
     private ?string $id = null;
     /** The application's function has yet to name the session's user. It may need the request's tenant. */
@@ -37,12 +38,9 @@ final class GuardLogins extends SessionLogins
     private bool $isOutside = false;
     private bool $hasFailed = false;
     private bool $hasRecalled = false;
-    private bool $hasSavedPassword = false;
     private bool $isBasicAttempt = false;
     /** The user whose credentials this request has presented. */
     private mixed $validated = null;
-    /** @var ?array{string, mixed} the user, and the password's hash when the guard first loaded it */
-    private ?array $password = null;
 
     public function __construct(Records $records, string $name, private readonly Guards $guards)
     {
@@ -50,6 +48,7 @@ final class GuardLogins extends SessionLogins
         $this->guard = auth($name);
         $this->field = "holdfast_$name";
         $this->cookies = new RememberCookies($this->guard->getRecallerName(), "holdfast_login_$name");
+        $this->password = new PasswordWatch($this->guard);
     }
 
     public function start(): void
@@ -114,7 +113,9 @@ final class GuardLogins extends SessionLogins
         } elseif (session()->has($this->guard->getName())) {
             $this->recordSilentLogin();
             $this->outlast($this->sessionSeconds());
-            $this->noticeNewPassword();
+            if ($this->chain !== [] && $this->password->hasChanged($this->id)) {
+                $this->renewAndEndOthers();
+            }
         }
         if ($this->chain !== [] && end($this->chain)->isImpersonation) {
             $this->cookies->withdraw();
@@ -143,7 +144,7 @@ final class GuardLogins extends SessionLogins
     public function passwordWasSaved(Authenticatable $user): void
     {
         if ($this->id === $this->textOf($user->getAuthIdentifier())) {
-            $this->hasSavedPassword = true;
+            $this->password->wasSaved();
         } else {
             $this->endAll($user, Reason::PASSWORD_CHANGE);
         }
@@ -271,24 +272,6 @@ final class GuardLogins extends SessionLogins
         }
     }
 
-    private function noticeNewPassword(): void
-    {
-        $user = $this->guard->getUser();
-        if ($user === null || $this->chain === [] || $this->password === null) {
-            return;
-        }
-        [$id, $hash] = $this->passwordOf($user);
-        $isSame = $hash === $this->password[1] && !$this->hasSavedPassword;
-        if ($id !== $this->id || $id !== $this->password[0] || $isSame) {
-            return;
-        }
-        // The request may have hidden the password, or failed to save the new one.
-        $stored = $this->guard->getProvider()->retrieveById($user->getAuthIdentifier());
-        if ($stored === null || $this->passwordOf($stored) !== $this->password) {
-            $this->renewAndEndOthers();
-        }
-    }
-
     /** A guest's record is spared for the login that has replaced the guest without proof, and so depends on it. */
     private function endDeleted(string $user): void
     {
@@ -298,8 +281,9 @@ final class GuardLogins extends SessionLogins
 
     private function loaded(Authenticatable $user): void
     {
-        $this->password ??= $this->passwordOf($user);
-        if ($this->isUnnamed && $this->textOf($user->getAuthIdentifier()) === $this->id) {
+        $id = $this->textOf($user->getAuthIdentifier());
+        $this->password->watch($user);
+        if ($this->isUnnamed && $id === $this->id) {
             $this->isUnnamed = false;
             $this->admitSession(session($this->field), new Login($this->userOf($user)));
         }
@@ -313,7 +297,8 @@ final class GuardLogins extends SessionLogins
             [$this->hasRecalled, $this->isUnnamed, $this->id] = [true, false, $this->textOf($id)];
             $user = $this->userOf($event->user);
             if ($this->admitRemembered($user, $this->cookies->ofPackage, $this->sessionSeconds())) {
-                $this->password = $this->passwordOf($event->user);
+                $this->password->reset();
+                $this->password->watch($event->user);
                 $this->save(false);
             }
         } elseif ($this->isBasicAttempt && !$event->remember && $this->chain === []) {
@@ -329,8 +314,7 @@ final class GuardLogins extends SessionLogins
         $user = $this->userOf($account ?? $id);
         $isAuthenticated = $this->validated !== null && $this->validated === $id;
         if ($isAuthenticated || $user !== $this->user()) {
-            // A login can rehash the password, which is no change.
-            $this->password = $this->hasSavedPassword && $user === $this->user() ? $this->password : null;
+            $user === $this->user() ? $this->password->allowRehash() : $this->password->reset();
             session()->forget(self::PASSWORD_CONFIRMED);
         }
         Tenants::report();
@@ -350,7 +334,7 @@ final class GuardLogins extends SessionLogins
     /** `Auth::logoutOtherDevices()` has checked the password, and rehashed it. */
     private function loggedOutOthers(): void
     {
-        $this->password = null;
+        $this->password->reset();
         if (session()->has($this->guard->getName()) && !$this->isBasic()) {
             $this->confirm();
             $this->endOthers();
@@ -388,13 +372,6 @@ final class GuardLogins extends SessionLogins
     private function sessionSeconds(): int
     {
         return (int) ceil(config('session.lifetime') * 60);
-    }
-
-    /** @return array{string, mixed} */
-    private function passwordOf(Authenticatable $user): array
-    {
-        // An account without a password throws in a strict model, and in a GenericUser.
-        return [$this->textOf($user->getAuthIdentifier()), rescue($user->getAuthPassword(...), report: false)];
     }
 
     private function accountOf(mixed $id): Authenticatable

@@ -6,7 +6,6 @@ namespace Holdfast\Logins;
 
 use Closure;
 use Psr\Log\LoggerInterface;
-use Stringable;
 use Symfony\Component\HttpFoundation\Request;
 use Symfony\Component\HttpKernel\Exception\HttpException;
 use Throwable;
@@ -15,6 +14,7 @@ use Throwable;
 abstract class SessionLogins
 {
     use AcrossGuards;
+    use DeviceCalls;
 
     protected const CONFIRMATION_SECONDS = 600;
 
@@ -46,21 +46,6 @@ abstract class SessionLogins
     /** Records a login that fired no event, at once instead of at the end of the request. */
     abstract public function start(): void;
 
-    /**
-     * @return list<Device> the user's devices, oldest first
-     * @throws HttpException with the status 401 if nobody is logged in, as do the other methods on devices
-     */
-    public function devices(): array
-    {
-        return $this->records->list($this->current());
-    }
-
-    /** @return list<Device> any user's devices, as for an administrator's page. It needs no request. */
-    public function devicesOf(mixed $user): array
-    {
-        return $this->records->list($this->idOf($user));
-    }
-
     /** Call this before the login of a program that returns its cookies. The limit on devices does not count it. */
     public function markAsMachine(): void
     {
@@ -77,62 +62,6 @@ abstract class SessionLogins
         if ($this->proven === $this->user()) {
             $this->enterWithProof?->__invoke();
         }
-    }
-
-    /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
-    public function isConfirmed(): bool
-    {
-        return time() - $this->authenticatedAt < self::CONFIRMATION_SECONDS;
-    }
-
-    /** Call this when the user has entered the password again. */
-    public function confirm(): void
-    {
-        $this->current();
-        $this->authenticatedAt = time();
-        $this->save(false);
-    }
-
-    /**
-     * Ends one device, and returns whether the user had it.
-     *
-     * @throws HttpException with the status 403 unless `isConfirmed`, as does `endOthers`
-     */
-    public function end(string|Stringable $id): bool
-    {
-        $id = (string) $id;
-        $login = $this->confirmed();
-        if (!$this->recheck($this->chain)) {
-            throw new HttpException(401, 'This login has ended.');
-        }
-        $hasEnded = $this->records->endDevice($login->user, $id, $login);
-        if ($id === $login->id()) {
-            $this->forget();
-        }
-
-        return $hasEnded;
-    }
-
-    /** Ends the other devices, and returns their number. This one gets new cookies, since a thief may have a copy. */
-    public function endOthers(): int
-    {
-        $this->confirmed();
-
-        return $this->renewAndEndOthers(Reason::OTHER_DEVICE) ?? throw new HttpException(401, 'This login has ended.');
-    }
-
-    /** Ends all logins of any user, and returns their number. It needs no request. */
-    public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
-    {
-        $user = $this->idOf($user);
-        // The request may log in again afterwards, unless somebody else had already ended its login.
-        $isOwn = in_array($user, array_column($this->chain, 'user'), true) && $this->recheck($this->chain);
-        $count = $this->records->endAll($user, reason: $reason);
-        if ($isOwn) {
-            $this->forget();
-        }
-
-        return $count;
     }
 
     abstract protected function request(): Request;
@@ -307,26 +236,6 @@ abstract class SessionLogins
         }
     }
 
-    /** Returns null, and ends nothing, if this device's record is gone. */
-    protected function renewAndEndOthers(string $reason = Reason::PASSWORD_CHANGE): ?int
-    {
-        $login = $this->current();
-        if (!$this->recheck(array_slice($this->chain, 0, -1))) {
-            return null;
-        }
-        $renewed = $this->records->renew($login);
-        if ($renewed === null) {
-            $this->refuse($login);
-
-            return null;
-        }
-        $this->chain = [...array_slice($this->chain, 0, -1), $renewed];
-        $this->save(true);
-        $this->replaceRequired($login, $renewed);
-
-        return $this->records->endAll($login->user, $renewed, $reason);
-    }
-
     protected function user(): ?string
     {
         return $this->chain === [] ? null : $this->chain[count($this->chain) - 1]->user;
@@ -408,13 +317,6 @@ abstract class SessionLogins
         $ttl = $login->secret !== null && !$login->isImpersonation ? $this->createdFor : null;
 
         return $this->records->check($login, $ttl, $this->address(), !$this->renewsSession());
-    }
-
-    private function confirmed(): Login
-    {
-        $login = $this->current();
-
-        return $this->isConfirmed() ? $login : throw new HttpException(403, 'Confirm your password to end a device.');
     }
 
     private function refuse(Login $login): void

@@ -1,0 +1,69 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Holdfast\Laravel;
+
+use Illuminate\Auth\SessionGuard;
+use Illuminate\Contracts\Auth\Authenticatable;
+
+/** @internal Notices that a request has changed the password of its guard's user, for which Laravel has no event. */
+final class PasswordWatch
+{
+    /** @var ?array{string, mixed} the user, and the password's hash when the guard first loaded it */
+    private ?array $first = null;
+    private bool $isSaved = false;
+
+    public function __construct(private readonly SessionGuard $guard)
+    {
+    }
+
+    /** Only the first call after a reset counts. */
+    public function watch(Authenticatable $user): void
+    {
+        $this->first ??= self::of($user);
+    }
+
+    public function reset(): void
+    {
+        [$this->first, $this->isSaved] = [null, false];
+    }
+
+    /** Eloquent has saved a new password, perhaps through another instance than the guard's. */
+    public function wasSaved(): void
+    {
+        $this->isSaved = true;
+    }
+
+    /** A repeated login can rehash the password, which is no change. A change before that login still counts. */
+    public function allowRehash(): void
+    {
+        if (!$this->isSaved) {
+            $this->reset();
+        }
+    }
+
+    /** @param ?string $id the user in the guard's session */
+    public function hasChanged(?string $id): bool
+    {
+        $user = $this->guard->getUser();
+        if ($user === null || $this->first === null) {
+            return false;
+        }
+        $now = self::of($user);
+        if ($now[0] !== $id || $now[0] !== $this->first[0] || ($now === $this->first && !$this->isSaved)) {
+            return false;
+        }
+        // The request may have hidden the password, or failed to save the new one.
+        $stored = $this->guard->getProvider()->retrieveById($user->getAuthIdentifier());
+
+        return $stored === null || self::of($stored) !== $this->first;
+    }
+
+    /** @return array{string, mixed} */
+    private static function of(Authenticatable $user): array
+    {
+        // An account without a password throws in a strict model, and in a GenericUser.
+        return [(string) $user->getAuthIdentifier(), rescue($user->getAuthPassword(...), report: false)];
+    }
+}
