@@ -32,6 +32,8 @@ final class GuardLogins extends SessionLogins
     private bool $isUnnamed = false;
     /** @var list<string> the users whose accounts this request has deleted */
     private array $deleted = [];
+    /** The session's user, if Eloquent has saved a new password for that user in this request. */
+    private ?string $changed = null;
     /** @var array<string, mixed> the login as the session last had it, which an error must not lose */
     private array $saved = [];
     private bool $isOpen = false;
@@ -113,15 +115,15 @@ final class GuardLogins extends SessionLogins
         } elseif (session()->has($this->guard->getName())) {
             $this->recordSilentLogin();
             $this->outlast($this->sessionSeconds());
-            if ($this->chain !== [] && $this->password->hasChanged($this->id)) {
-                $this->renewAndEndOthers();
-            }
+        }
+        if (!$this->hasFailed) {
+            $this->followNewPassword();
         }
         if ($this->chain !== [] && end($this->chain)->isImpersonation) {
             $this->cookies->withdraw();
         }
         foreach (array_splice($this->deleted, 0) as $user) {
-            rescue(fn () => $this->endDeleted($user));
+            rescue(fn () => $this->endLogins($user, Reason::ACCOUNT_DELETED));
         }
     }
 
@@ -144,7 +146,7 @@ final class GuardLogins extends SessionLogins
     public function passwordWasSaved(Authenticatable $user): void
     {
         if ($this->id === $this->textOf($user->getAuthIdentifier())) {
-            $this->password->wasSaved();
+            $this->changed = $this->idOf($user);
         } else {
             $this->endAll($user, Reason::PASSWORD_CHANGE);
         }
@@ -154,7 +156,7 @@ final class GuardLogins extends SessionLogins
     public function accountWasDeleted(Authenticatable $account, bool $isDeferred): void
     {
         $user = $this->idOf($account);
-        $isDeferred ? $this->deleted[] = $user : $this->endDeleted($user);
+        $isDeferred ? $this->deleted[] = $user : $this->endLogins($user, Reason::ACCOUNT_DELETED);
     }
 
     /** @internal */
@@ -272,11 +274,23 @@ final class GuardLogins extends SessionLogins
         }
     }
 
+    /** Ends the user's other devices, or all of them if the request has since logged out. */
+    private function followNewPassword(): void
+    {
+        $user = session()->has($this->guard->getName()) ? $this->user() : null;
+        [$changed, $this->changed] = [$this->changed, null];
+        if ($changed !== null && $changed !== $user) {
+            $this->endLogins($changed, Reason::PASSWORD_CHANGE);
+        } elseif ($user !== null && ($changed === $user || $this->password->hasChanged($this->id))) {
+            $this->renewAndEndOthers();
+        }
+    }
+
     /** A guest's record is spared for the login that has replaced the guest without proof, and so depends on it. */
-    private function endDeleted(string $user): void
+    private function endLogins(string $user, string $reason): void
     {
         $isReplaced = $user === ($this->chain[0]->user ?? null) && $user !== $this->user();
-        $this->records->endAll($user, $isReplaced ? $this->chain[0] : null, Reason::ACCOUNT_DELETED);
+        $this->records->endAll($user, $isReplaced ? $this->chain[0] : null, $reason);
     }
 
     private function loaded(Authenticatable $user): void
@@ -314,7 +328,8 @@ final class GuardLogins extends SessionLogins
         $user = $this->userOf($account ?? $id);
         $isAuthenticated = $this->validated !== null && $this->validated === $id;
         if ($isAuthenticated || $user !== $this->user()) {
-            $user === $this->user() ? $this->password->allowRehash() : $this->password->reset();
+            // A login can rehash the password, which is no change.
+            $this->password->reset();
             session()->forget(self::PASSWORD_CONFIRMED);
         }
         Tenants::report();
@@ -336,6 +351,7 @@ final class GuardLogins extends SessionLogins
     {
         $this->password->reset();
         if (session()->has($this->guard->getName()) && !$this->isBasic()) {
+            $this->changed = null;
             $this->confirm();
             $this->endOthers();
         }

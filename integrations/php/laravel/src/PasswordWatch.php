@@ -7,12 +7,11 @@ namespace Holdfast\Laravel;
 use Illuminate\Auth\SessionGuard;
 use Illuminate\Contracts\Auth\Authenticatable;
 
-/** @internal Notices that a request has changed the password of its guard's user, for which Laravel has no event. */
+/** @internal Notices a new password of the guard's user that Eloquent has not announced, as with another provider. */
 final class PasswordWatch
 {
     /** @var ?array{string, mixed} the user, and the password's hash when the guard first loaded it */
     private ?array $first = null;
-    private bool $isSaved = false;
 
     public function __construct(private readonly SessionGuard $guard)
     {
@@ -26,21 +25,7 @@ final class PasswordWatch
 
     public function reset(): void
     {
-        [$this->first, $this->isSaved] = [null, false];
-    }
-
-    /** Eloquent has saved a new password, perhaps through another instance than the guard's. */
-    public function wasSaved(): void
-    {
-        $this->isSaved = true;
-    }
-
-    /** A repeated login can rehash the password, which is no change. A change before that login still counts. */
-    public function allowRehash(): void
-    {
-        if (!$this->isSaved) {
-            $this->reset();
-        }
+        $this->first = null;
     }
 
     /** @param ?string $id the user in the guard's session */
@@ -51,7 +36,7 @@ final class PasswordWatch
             return false;
         }
         $now = self::of($user);
-        if ($now[0] !== $id || $now[0] !== $this->first[0] || ($now === $this->first && !$this->isSaved)) {
+        if ($now[0] !== $id || $now[0] !== $this->first[0] || $now === $this->first) {
             return false;
         }
         // The request may have hidden the password, or failed to save the new one.

@@ -313,6 +313,20 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         }
     }
 
+    public function testPasswordChangeBeforeALogout(): void
+    {
+        Route::get('/change/and/log/out', function () {
+            tap($user = Auth::user())->update(['password' => bcrypt('secret')]);
+            Auth::logout();
+            if (request('again')) Auth::login($user);
+        })->middleware('web');
+        foreach (['' => null, '?again=1' => 'ann'] as $query => $user) {
+            foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+            $this->visit('desk', "/change/and/log/out$query")->assertOk();
+            $this->assertSame([$user, null], [$this->visit('desk', '/')['user'], $this->visit('laptop', '/')['user']]);
+        }
+    }
+
     public function testRehashInASecondGuardEndsNoDevice(): void
     {
         config(['auth.guards.admin.provider' => 'users']);
