@@ -131,6 +131,37 @@ class ChainsTest < ActionDispatch::IntegrationTest
   end
 end
 
+class EndedImpersonationTest < ActionDispatch::IntegrationTest
+  include Accounts
+  include Browsers
+  self.app = Shop
+  setup { log_in :admin }
+
+  def way_back = post('/way_back') && response.parsed_body
+
+  test "whatever ends an impersonation also ends devise_masquerade's way back" do
+    [-> { post '/leave', params: { scope: :user } },
+     -> { put '/users', params: { user: { current_password: 'secret' } } },
+     -> { User.first.update_column(:encrypted_password, 'another') && users }].each do |ending|
+      post '/leave', params: { scope: :user }
+      post '/become', params: { owner: 'devise_masquerade_owner' }
+      2.times { assert_equal ['devise_masquerade_owner'], way_back }
+      ending.call
+      assert_empty way_back
+    end
+  end
+
+  test 'a masquerade that 0.10.0 recorded as a device keeps its way back' do
+    post '/become', params: { owner: 'devise_masquerade_owner', omniauth: 1 }
+    2.times { assert_equal ['devise_masquerade_owner'], way_back }
+  end
+
+  test 'the record that stands for the administrators is no device' do
+    assert_equal([['holdfast-impersonator:admin:1', 'machine'], ['1', nil]],
+                 created { post '/become' }.map { |one| [one.user, one.state] })
+  end
+end
+
 class TenantsTest < ActionDispatch::IntegrationTest
   include Accounts
   include Browsers

@@ -34,6 +34,13 @@ module Browsers
     end
   end
 
+  # The records that the block creates.
+  def created(&)
+    store = Holdfast::Logins.settings.instance_variable_get(:@store)
+    create = store.method(:create)
+    [].tap { |all| store.stub(:create, ->(records) { create.call(records.each { all << _1 }) }, &) }
+  end
+
   def with_settings(**settings, &)
     Holdfast::Logins.stub(:settings, Holdfast::Logins::Settings.new(Shop.config.holdfast_logins.merge(settings)), &)
   end

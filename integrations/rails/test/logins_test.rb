@@ -168,6 +168,52 @@ class PasswordTest < ActionDispatch::IntegrationTest
     end
     assert User.first.valid_password?('secret')
   end
+
+  test 'an account is destroyed even if its logins cannot be ended' do
+    store = Holdfast::Logins.settings.instance_variable_get(:@store)
+    log = StringIO.new
+    Rails.stub(:logger, Logger.new(log)) do
+      store.stub(:delete_user, ->(*) { raise Holdfast::Logins::ServerError, 'the cause' }) { User.first.destroy! }
+    end
+    assert_empty User.all
+    assert_match(/user "1".*the cause/, log.string)
+  end
+end
+
+class TimeoutTest < ActionDispatch::IntegrationTest
+  include Accounts
+  include Browsers
+  self.app = Shop
+
+  def ttl_minutes(scope) = created { log_in scope, another_browser }.first.ttl_ms / 61_200
+
+  test "a record lasts as long as Devise's timeout, unless the model computes that" do
+    assert_equal [30, 30 * 24 * 60], [ttl_minutes(:admin), ttl_minutes(:user)]
+    Admin.define_method(:timeout_in) { 2.hours }
+    assert_equal 30 * 24 * 60, ttl_minutes(:admin)
+  ensure
+    Admin.remove_method(:timeout_in) if Admin.method_defined?(:timeout_in, false)
+  end
+
+  test 'a remembered login from before the gem stays remembered when it gets a secret' do
+    User.stub(:remember_for, 60.days) do
+      post '/remember_only'
+      users
+      post '/others', params: { confirm: 1 }
+      assert_operator session['holdfast.user.login'].last.third, :>=, 60.days.in_milliseconds
+    end
+  end
+
+  test 'a login whose record has timed out gets the message for a timeout' do
+    { 29 => /sign in or sign up/, 31 => /session expired/ }.each do |minutes, message|
+      reset!
+      log_in :admin
+      travel minutes.minutes
+      Holdfast::Logins.end_all_devices(Admin.first)
+      get '/admins_only'
+      assert_match message, flash[:alert]
+    end
+  end
 end
 
 class SessionKeysTest < ActionDispatch::IntegrationTest

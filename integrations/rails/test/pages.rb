@@ -8,7 +8,7 @@ class User < ActiveRecord::Base
 end
 
 class Admin < ActiveRecord::Base
-  devise :database_authenticatable
+  devise :database_authenticatable, :timeoutable
 end
 
 class ApplicationController < ActionController::Base; end
@@ -53,6 +53,7 @@ class PagesController < ApplicationController
 
   def become
     request.env['omniauth.auth'] = {} if params[:omniauth]
+    session[params[:owner]] = 1 if params[:owner]
     user = User.find(params.fetch(:id, 1))
     current_user.destroy! if params[:guest] == 'before'
     guest = current_user
@@ -67,5 +68,8 @@ class PagesController < ApplicationController
     holdfast_logins(:user).end_other_devices
   end
 
+  def remember_only = remember_me(User.first)
+  def admins_only = authenticate_admin!
+  def way_back = render(json: session.keys.grep(/owner/))
   def leave = sign_out(params[:scope].to_sym)
 end

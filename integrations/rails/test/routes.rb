@@ -5,8 +5,9 @@ Shop.routes.draw do
   devise_for :admins
   devise_for :sellers, class_name: 'User'
   root 'pages#show'
+  get '/admins_only' => 'pages#admins_only'
   %w[plain devices reset forget remember_first again clerk employee token end_device become others
-     leave].each do |name|
+     leave way_back remember_only].each do |name|
     post "/#{name}" => "pages##{name}"
   end
 end

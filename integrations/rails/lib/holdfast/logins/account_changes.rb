@@ -3,7 +3,7 @@
 module Holdfast
   module Logins
     # Ends a user's logins when the password changes or the account is deleted. That happens just before the commit,
-    # so that a failure leaves the account as it was.
+    # so that a failure leaves the password as it was. A deletion goes on, because a missing account admits nobody.
     module AccountChanges
       # Takes part in a transaction of Active Record. A model's `before_commit` would not do: it runs for only one
       # instance of each row, and a later save hides what has changed.
@@ -64,6 +64,9 @@ module Holdfast
             ids.each do |scope, id|
               guard_of(scope)&.account_deleted(id)
               scope.records.end_all(id, 'account-deleted')
+            rescue StandardError => e
+              Rails.logger.error("Holdfast could not end the logins of the deleted #{scope.name} #{id.inspect}, " \
+                                 "which stay listed until they expire: #{e.message}")
             end
           end
         end

@@ -23,6 +23,10 @@ module Holdfast
           AccountChanges::BeforeCommit.verify(self, ActiveRecord::ConnectionAdapters::AbstractAdapter)
         end
         Warden::Manager.prepend_before_logout { |_user, warden, options| log_out(warden, options[:scope]) }
+        # A record expires with Devise's timeout, so Devise no longer sees the login that it would explain.
+        Warden::Manager.before_failure do |env, options|
+          options[:message] ||= :timeout if Guards.of(env).timed_out.include?(options[:scope])
+        end
       end
 
       # An extension of a method that is gone would never run, and so leave logins unchecked.

@@ -16,6 +16,7 @@ module Holdfast
       def cookie_name = "#{remember_key}_holdfast"
       def cookie_options = super.merge(rememberable_options.except(:key))
       def remembered?(request) = request.cookie_jar[remember_key].present?
+      def remember_for = model.try(:remember_for).to_i
 
       def account_in(session) = (model.serialize_from_session(*session[@session_key]) if logged_in?(session))
 
@@ -40,6 +41,21 @@ module Holdfast
 
       def forget_cookie(request)
         request.cookie_jar.delete(remember_key, cookie_options)
+      end
+
+      def forget_way_back(session) = session.keys.grep(/\Adevise_masquerade_/).each { |key| session.delete(key) }
+
+      # A model that overrides these methods decides for each account, which a check does not load.
+      def timeout
+        return unless model.try(:devise_modules)&.include?(:timeoutable)
+
+        owners = %i[timeout_in timedout?].map { |method| model.instance_method(method).owner }
+        model.timeout_in&.to_i if owners.uniq == [::Devise::Models::Timeoutable]
+      end
+
+      def timed_out?(session)
+        last = session["warden.user.#{name}.session"]&.[]('last_request_at')
+        last.is_a?(Integer) && timeout&.then { |seconds| last + seconds <= Time.now.to_i }
       end
 
       private

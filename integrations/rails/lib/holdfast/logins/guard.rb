@@ -137,6 +137,8 @@ module Holdfast
         # Renaming a record checks only that one.
         check_again if login.impersonation?
         keep(@records.renew(login) || refuse_running)
+        # A login from before the gem has had no TTL of its own.
+        keep(failing { @records.prolong(@login, @scope.remember_for) }) if remembered?(@login)
         @state.write_cookie(@login) if @state.remembered?
         @records.end_others(@login, reason)
       end
@@ -158,6 +160,11 @@ module Holdfast
           @removal_reason = @scope.removal_reason
           suspend
         end
+      end
+
+      # Once an impersonation is over, no record would keep a deleted administrator from returning.
+      def drop_way_back
+        @scope.forget_way_back(session) if @was_impersonation && !@login&.impersonation?
       end
 
       def end_suspended
@@ -245,6 +252,7 @@ module Holdfast
           own if own && @guards.required_exist?(own) { |guard, required| guard.exists?(required) }
         end
         checked ? keep(checked) : log_refusal(claimed)
+        @was_impersonation ||= claimed.impersonation?
         checked&.required&.each { |name, required| @guards[name].keep_for_return(required) }
         !checked.nil?
       end
@@ -276,6 +284,7 @@ module Holdfast
       end
 
       def refuse
+        @guards.timed_out << @scope.name if @scope.timed_out?(session)
         @state.empty
         @is_refused = true
         @login = nil

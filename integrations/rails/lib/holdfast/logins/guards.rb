@@ -11,6 +11,8 @@ module Holdfast
       attr_accessor :failure
       # The models whose password this request has verified.
       attr_reader :verified
+      # The names of the scopes whose refused login was idle beyond the framework's timeout.
+      attr_reader :timed_out
 
       def self.of(env) = env[ENV_KEY] ||= new(env)
 
@@ -18,6 +20,7 @@ module Holdfast
         @env = env
         @guards = {}
         @verified = Set.new.compare_by_identity
+        @timed_out = []
       end
 
       # The guard has checked its scope's login.
@@ -62,6 +65,7 @@ module Holdfast
         return if guards.empty? || @env['rack.session.options']&.[](:skip)
 
         guards.each(&:follow_session)
+        guards.each(&:drop_way_back)
         guards.each(&:end_suspended)
         guards.find(&:refused?)&.drop_empty_session
       end

@@ -52,7 +52,9 @@ module Holdfast
         login = login ? prolong(login, idle) : Login.new([])
         if required.any?
           names = required.map { |scope, other| "#{scope}:#{other.user}" }.join(',')
-          login = create(extended(login, Login::IMPERSONATOR + names, idle, required), Client.new)
+          # A first claim has a device's key. The state keeps readers of the events from taking it for a device.
+          state = 'machine' if login.claims.empty?
+          login = create(extended(login, Login::IMPERSONATOR + names, idle, required), Client.new, state:)
         end
         create(extended(login, user, idle), client)
       end

@@ -43,6 +43,7 @@ module Holdfast
 
       # Whether the framework would log the user in again without the session.
       def remembered?(_request) = false
+      def remember_for = 0
 
       # Puts a remembered user into the session.
       def resume(session, user)
@@ -52,6 +53,13 @@ module Holdfast
       # Makes the framework forget what it has cached about the user, or deletes its "remember me" cookie.
       def forget_user(_request) = nil
       def forget_cookie(_request) = nil
+
+      # Deletes what an add-on has stored for the return from an impersonation.
+      def forget_way_back(_session) = nil
+
+      # The seconds after which the framework ends an idle login although its session lasts, or nil.
+      def timeout = nil
+      def timed_out?(_session) = false
 
       private
 

@@ -12,7 +12,7 @@ module Holdfast
         @scope = scope
       end
 
-      def idle = (@request.session_options[:expire_after] || DEFAULT_IDLE_S).to_i
+      def idle = [(@request.session_options[:expire_after] || DEFAULT_IDLE_S).to_i, *@scope.timeout].min
       def read(user) = Login.restore(session[@scope.field], user, session[@scope.required_field])
       def read_cookie(user) = Login.restore(JSON.parse(cookies.encrypted[@scope.cookie_name] || '[]'), user)
       def remembered? = cookies[@scope.cookie_name].present? || @scope.remembered?(@request)
