@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { fileURLToPath } from 'node:url';
+import { runProgram } from '../../e2e/src/program.ts';
+import { skip } from '../../test-kit/src/skip.ts';
+import { findProgram } from '../src/processes.ts';
+
+const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
+const command = [process.execPath, pathOf('../../scripts/run.mjs'), '--source', 'bench/src/page/main.ts'];
+
+describe('the benchmark of a page', () => {
+  it('measures commands and Express on Holdfast, with and without a due write', async function () {
+    if (process.platform !== 'linux' || findProgram('cc') === undefined) skip(this, 'it needs Linux and a C compiler');
+    this.timeout(300_000);
+    const options = '--systems holdfast --pages commands,express --round-trips 1 --seconds 0 --warm-up 0'.split(' ');
+    const { code, stdout, stderr } = await runProgram([...command, ...options], { cwd: pathOf('../..') });
+    assert.equal(code, 0, stderr);
+    const rows = [...stdout.matchAll(/^\| (.+?) +\| +1 \| +[\d.]+\/[\d.]+\/[\d.]+ \|$/gm)].map(([, page]) => page);
+    assert.deepEqual(rows, ['two reads', 'two reads, due', 'Express', 'Express, due']);
+  });
+});
