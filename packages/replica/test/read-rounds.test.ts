@@ -1,6 +1,6 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { ReadRounds, type WaitingRead } from '../src/reads/read-rounds.ts';
+import { isInteractiveRound, ReadRounds, type WaitingRead } from '../src/reads/read-rounds.ts';
 import { RecordingTarget } from './recording-target.ts';
 
 const first = 1_000;
@@ -52,6 +52,13 @@ describe('read rounds (Raft thesis §6.4)', () => {
       served,
       [1, 2, 3].map((number) => ({ number, nowMs: 42 })),
     );
+  });
+
+  it("make scripts yield to a login's check, as to a read of its session", () => {
+    const query: WaitingRead['query'] = { type: 'touch-due', id: 's', ttlMs: null, skipBelow: 0.01 };
+    rounds.submit({ query, deadlineMs: 5_000, target, number: 1 });
+    rounds.flush();
+    assert.deepEqual(requested.map(isInteractiveRound), [true]);
   });
 
   it('are not joined by reads that arrive after they were sent', () => {

@@ -34,7 +34,7 @@ export function isInteractiveRound(context: number): boolean {
 
 function readsSession({ query }: WaitingRead): boolean {
   if (query.type === 'view') return query.ids !== undefined || query.isInteractive === true;
-  return query.type === 'get' || query.type === 'meta';
+  return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due';
 }
 
 /** A query that waits for its read index. */
