@@ -49,6 +49,9 @@ def log_in(request, user_id, ttl_ms):
 
 
 def page(request):
+    # The package extends a record only when Django saves its session, so a due page saves.
+    if request.session.get_expiry_age() < 3600:
+        request.session.modified = True
     return HttpResponse(request.user.username or "nobody")
 
 

@@ -13,8 +13,10 @@ const [kind, ...urls] = process.argv.slice(2);
 
 async function listen(url: string): Promise<number> {
   const client = await createClient({ url }).on('error', console.error).connect();
-  // By default, connect-redis ends every page with an EXPIRE, whose cost `bench:express` measures.
-  const store = new RedisStore({ client, disableTouch: true });
+  // By default, connect-redis ends every page with an EXPIRE, whose cost `bench:express` measures. With its option
+  // `disableTouch`, the package would never extend a record, so no check would be due.
+  const store = new RedisStore({ client });
+  store.touch = async (_id, _session, done) => done?.();
   const application = express();
   application.use(session({ store, secret: 'benchmark', resave: false, saveUninitialized: false }));
   if (kind === 'holdfast') application.use(expressLogins({ url, prefix: 'express:', store }));
