@@ -9,7 +9,6 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.SslVerifyMode;
 import io.lettuce.core.TimeoutOptions;
-import io.lettuce.core.api.sync.BaseRedisCommands;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.codec.ByteArrayCodec;
@@ -25,18 +24,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.StringUtils;
-import org.springframework.util.function.SingletonSupplier;
 
 /**
  * The starter's own connection, which opens at the first command. It needs no Spring Data Redis, whose mere presence
  * makes Boot 3.5 move an application's cache to Redis.
  */
-record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, Supplier<BaseRedisCommands<byte[], byte[]>> sync)
+record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, SharedConnection connection)
     implements RedisServer.Link {
   /** Outlasts the proxy's timeout. */
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -87,7 +84,8 @@ record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, Supplier<Bas
 
   @Override
   public @Nullable Object execute(String command, byte[][] arguments) {
-    return sync.get().dispatch(new Keyword(command), outputOf(command), new CommandArgs<>(BYTES).addKeys(arguments));
+    var keys = new CommandArgs<>(BYTES).addKeys(arguments);
+    return connection.use(commands -> commands.dispatch(new Keyword(command), outputOf(command), keys));
   }
 
   @Override
@@ -99,13 +97,13 @@ record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, Supplier<Bas
   private static LettuceLink single(RedisURI uri, SslOptions ssl) {
     var client = RedisClient.create(reconnectingSoon(ClientResources.builder()).build(), uri);
     client.setOptions(ClientOptions.builder().timeoutOptions(TimeoutOptions.enabled()).sslOptions(ssl).build());
-    return new LettuceLink(List.of(uri), client, SingletonSupplier.of(() -> client.connect(BYTES).sync()));
+    return new LettuceLink(List.of(uri), client, SharedConnection.of(client));
   }
 
   private static LettuceLink cluster(List<RedisURI> uris, SslOptions ssl) {
     var client = RedisClusterClient.create(reconnectingSoon(ClientResources.builder()).build(), uris);
     client.setOptions(ClusterClientOptions.builder().timeoutOptions(TimeoutOptions.enabled()).sslOptions(ssl).build());
-    return new LettuceLink(uris, client, SingletonSupplier.of(() -> client.connect(BYTES).sync()));
+    return new LettuceLink(uris, client, SharedConnection.of(client));
   }
 
   private static RedisURI uriOf(RedisSettings settings, String node) {
