@@ -90,11 +90,15 @@ final class LoginChain {
       return new SessionState(cutAfter(0), System.currentTimeMillis(), state.ttlS());
     }
     for (var login : state.chain()) {
-      // A record of this request, as for a principal that a handler replaces, says nothing about its user's old logins.
-      if (isNew(login)) records.end(login, Reasons.REPLACED);
+      if (isNew(login)) discard(login);
       else records.logOut(login, Reasons.REPLACED);
     }
     return newDevice(authentication, ttlS);
+  }
+
+  /** Ends a record of this request, as for a principal that a handler replaces, and spares its user's old logins. */
+  void discard(Login login) {
+    records.end(login, Reasons.REPLACED);
   }
 
   void logOut(List<Login> logins, String reason) {

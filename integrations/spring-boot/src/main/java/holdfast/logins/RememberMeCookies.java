@@ -6,6 +6,7 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.springframework.security.web.authentication.rememberme.RememberMeAuthenticationFilter;
 
 /** The "remember me" cookies of one request and of its response, with their companions. */
 final class RememberMeCookies {
@@ -34,6 +35,11 @@ final class RememberMeCookies {
       else delete();
       return;
     }
+  }
+
+  /** Whether this filter logs in from one of the request's cookies. */
+  boolean areReadBy(Class<?> filter) {
+    return RememberMeAuthenticationFilter.class.isAssignableFrom(filter) && presented() != null;
   }
 
   @Nullable Login rememberedAs(String user) {

@@ -75,10 +75,13 @@ final class RequestLogins {
   void onFilterLogin(Authentication authentication, Class<?> filter) {
     failingClosed(() -> {
       var user = users.idOrEmpty(authentication);
+      boolean isRemembered = Users.isRemembered(authentication) || cookies.areReadBy(filter);
       if (!session.state().isOf(user)) {
         filterLogin = FilterLogin.unsaved(user);
-        if (Users.isRemembered(authentication)) rememberedLogin(users.idOf(authentication));
-      } else if (!Users.isRemembered(authentication)) {
+        if (isRemembered) rememberedLogin(users.idOf(authentication));
+      } else if (isRemembered) {
+        if (chain.isNew(session.state().current())) undoFreshLogin(user);
+      } else {
         start();
         if (chain.isNew(current())) filterLogin = FilterLogin.by(filter);
       }
@@ -161,9 +164,25 @@ final class RequestLogins {
     // With requireExplicitSave(false), Spring saves the context only after the filter's event.
     if (!isRemembered && user.equals(filterLogin.unsavedUser())) return chain.authenticate(authentication, ttlS);
     if (chain.has(user)) return chain.returnTo(user);
-    if (isRemembered) return new SessionState(List.of(rememberedLogin(user)), 0, cookies.presentedDurationS());
+    if (isRemembered) return rememberedState(user);
     boolean replaces = filterLogin.isInSuccessHandler() && users.administratorOf(authentication) == null;
     return replaces ? chain.authenticate(authentication, ttlS) : chain.logIn(authentication, ttlS);
+  }
+
+  /** "Remember me" services can return a class of their own, which {@link #save} has taken for a fresh login. */
+  private void undoFreshLogin(String user) {
+    try {
+      chain.discard(current());
+      session.store(rememberedState(user));
+    } catch (RuntimeException refusal) {
+      session.invalidate();
+      throw refusal;
+    }
+    issueCompanion();
+  }
+
+  private SessionState rememberedState(String user) {
+    return new SessionState(List.of(rememberedLogin(user)), 0, cookies.presentedDurationS());
   }
 
   /** Spring's filter catches the exception, deletes its cookie, and continues without a user. */
