@@ -121,11 +121,11 @@ export class UnitRun {
   #expect(words: Words, actual: Resp): Resp {
     const [name = '', key = ''] = words;
     if (name === 'eval' || name === 'eval_ro') return this.#expectScript(words, actual);
-    const expected = this.#run(words, name === 'spop');
+    const expected = this.#run(words, name === 'spop' ? words.with(0, 'srandmember') : words);
     if (expected instanceof Error || actual instanceof Error) return expected;
     const all = candidates[name]?.(key);
     if (all !== undefined) {
-      const [picked, offered] = [leaves(actual), leaves(this.#run(all))];
+      const [picked, offered] = [leaves(actual), leaves(this.#run(words, all))];
       if (picked.length !== leaves(expected).length || picked.some((item) => !offered.includes(item))) return expected;
       if (name !== 'spop' || picked.length === 0) return actual;
       return this.#run(['srem', key, ...picked.map(String)]) === picked.length ? actual : expected;
@@ -148,12 +148,12 @@ export class UnitRun {
     return [...expected, scripts.indexOf(text)];
   }
 
-  /** @param onlySamples runs SPOP as SRANDMEMBER */
-  #run(words: Words, onlySamples = false): Resp {
+  /** @param instead a read that the model runs in the command's place, and that therefore tests no key for the client */
+  #run(words: Words, instead = words): Resp {
     try {
       if (this.#isReadOnly && executableOf(Buffer.from(words[0] ?? '')).access !== 'read') return new Error('ERR');
       const call = callOf(this.#unit, words);
-      const run = onlySamples ? callOf(this.#unit, words.with(0, 'srandmember')) : call;
+      const run = instead === words ? call : callOf(this.#unit, instead);
       if (call.isRead) for (const id of call.keys) this.#tested.add(id);
       return respOf(run.run(this.#keyspace as unknown as Keyspace));
     } catch (error) {
