@@ -62,6 +62,24 @@ export async function ownAuthenticator(site: Site): Promise<void> {
   await site.assertOut(browser, 'a login without a response outlived its deletion');
 }
 
+/** LexikJWT can read its token from a cookie or the query, and its clients may return the session's cookie too. */
+export async function repeatedToken(site: Site): Promise<void> {
+  const app = await site.limited();
+  const ann = await app.register();
+  const devices = [await app.addDevice(ann), await app.addDevice(ann)];
+  const remaining = async () => (await Promise.all(devices.map((device) => app.user(device)))).filter(Boolean).length;
+  const [client, token] = [new Browser(), { link: ann.name }];
+  for (const query of [token, token, { ...token, expired: '1' }, token, token]) await app.send(client, '', query);
+  assert.equal(await remaining(), 2, 'a client with a token evicted a device');
+  for (const _ of [1, 2]) assert.equal(await app.user(client), ann.name, 'a token that was sent once lost its session');
+  assert.equal(await remaining(), 1, 'a browser that no longer sends the token escaped the limit');
+
+  const ended = new Browser();
+  await app.call(ended, '', token);
+  await site.deleteUser(ann);
+  assert.equal(await app.user(ended), null, "a token's session outlived a deletion");
+}
+
 /** Symfony's demo logs out after a change, and FOSUserBundle's users implement `EquatableInterface`. */
 export async function changedPassword(site: Site): Promise<void> {
   const [first] = await site.pair();

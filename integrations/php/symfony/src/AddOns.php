@@ -38,6 +38,8 @@ final class AddOns implements EventSubscriberInterface
 
     public function onReset(object $event): void
     {
-        $this->logins->ifProtected()?->endAll($event->getUser(), Reason::PASSWORD_CHANGE);
+        if ($this->logins->ifProtected() !== null) {
+            $this->logins->endAll($event->getUser(), Reason::PASSWORD_CHANGE);
+        }
     }
 }

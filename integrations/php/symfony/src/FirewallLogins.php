@@ -27,6 +27,8 @@ final class FirewallLogins extends SessionLogins
     private bool $isDeauthenticated = false;
     /** The record was created for a password whose second factor is missing, so it must stay pending. */
     private bool $isIncomplete = false;
+    /** The record may be an API token's, so it stays pending until a request is authenticated by its session alone. */
+    private bool $mayBeToken = false;
     /** The user as the session had it, whose password the firewall compares. */
     private ?UserInterface $sessionUser = null;
 
@@ -69,6 +71,12 @@ final class FirewallLogins extends SessionLogins
         }
     }
 
+    /** @internal */
+    public function hasUsersOf(self $other): bool
+    {
+        return $this->kind() === $other->kind();
+    }
+
     /** @internal Checks the login of the session, before anybody reads it. */
     public function open(): void
     {
@@ -87,7 +95,7 @@ final class FirewallLogins extends SessionLogins
             $state = $this->session->state();
             $known = array_column($state['chain'] ?? [], 0);
             $found = $this->guarded(fn () => $this->ids->loginsOf($token, $known));
-            if ($this->admitIncomplete($token, $state, $found[0]) || !$this->admitSession($state, ...$found)) {
+            if ($this->admitPending($token, $state, $found[0]) || !$this->admitSession($state, ...$found)) {
                 return;
             }
             $this->cookie->resume($state['remembered'] ?? null, isOldLogin: $this->chain[0]->secret === null);
@@ -106,18 +114,19 @@ final class FirewallLogins extends SessionLogins
         if (!$this->admitRemembered($user, $this->cookie->name, $this->session->seconds())) {
             throw new AuthenticationException('This login has ended.');
         }
+        $this->mayBeToken = false;
         $this->save(true);
     }
 
     /** @internal */
-    public function loggedIn(TokenInterface $token, bool $isAuthenticated): void
+    public function loggedIn(TokenInterface $token, bool $isAuthenticated, bool $mayBeToken): void
     {
         $this->hasLoggedIn = true;
         if ($isAuthenticated) {
             // A login can rehash the password, which is no change.
             $this->sessionUser = null;
         }
-        $this->record($this->guarded(fn () => $this->ids->ofToken($token)), $token, $isAuthenticated);
+        $this->record($this->guarded(fn () => $this->ids->ofToken($token)), $token, $isAuthenticated, $mayBeToken);
     }
 
     /** @internal */
@@ -152,6 +161,10 @@ final class FirewallLogins extends SessionLogins
         // If the firewall has failed to load the user, as in an outage of SQL, the missing token is no logout.
         if ($response->isServerError() && $this->savesToken() && $this->chain && !$this->session->currentToken()) {
             $this->session->keepStoredToken();
+        }
+        // A client whose token has expired gets the status 401, and is no browser either.
+        if ($this->savesToken() && !$this->hasLoggedIn && $response->getStatusCode() !== 401) {
+            $this->mayBeToken = false;
         }
         if ($this->savesToken() || $this->session->isStarted()) {
             $this->followToken();
@@ -191,7 +204,12 @@ final class FirewallLogins extends SessionLogins
 
     protected function state(): array
     {
-        return [...parent::state(), 'remembered' => $this->cookie->attributes(), 'isIncomplete' => $this->isIncomplete];
+        return [
+            ...parent::state(),
+            'remembered' => $this->cookie->attributes(),
+            'isIncomplete' => $this->isIncomplete,
+            'mayBeToken' => $this->mayBeToken,
+        ];
     }
 
     protected function store(bool $hasNewSecret): void
@@ -258,21 +276,26 @@ final class FirewallLogins extends SessionLogins
     }
 
     /**
-     * Admits a login that awaits its second factor. Its check has a TTL, and so does not make it a device.
+     * Admits a login that must stay pending. Its check has a TTL, and so does not make it a device.
      *
      * @param ?array<string, mixed> $state
      */
-    private function admitIncomplete(TokenInterface $token, ?array $state, Login $found): bool
+    private function admitPending(TokenInterface $token, ?array $state, Login $found): bool
     {
-        if (!($state['isIncomplete'] ?? false) || !AddOns::awaitsSecondFactor($token)) {
+        $isIncomplete = ($state['isIncomplete'] ?? false) && AddOns::awaitsSecondFactor($token);
+        if (!$isIncomplete && !($state['mayBeToken'] ?? false)) {
             return false;
         }
         $login = new Login(...$state['chain'][0]);
-        $check = fn () => $this->records->check($login, $this->session->seconds(), $this->request()->getClientIp());
-        $this->isIncomplete = $login->user === $found->user && $this->guarded($check);
-        $this->chain = $this->isIncomplete ? [$login] : [];
+        $check = fn () => $this->records->check($login, $this->session->seconds(), $this->address());
+        if ($login->user !== $found->user || !$this->guarded($check)) {
+            return false;
+        }
+        [$this->chain, $this->authenticatedAt] = [[$login], $state['authenticatedAt']];
+        [$this->isIncomplete, $this->mayBeToken] = [$isIncomplete, !$isIncomplete];
+        $this->sessionUser = $isIncomplete ? null : $token->getUser();
 
-        return $this->isIncomplete;
+        return true;
     }
 
     /** Records a change of the token that fired no event. Other firewalls' tokens can only change in the session. */
@@ -316,18 +339,20 @@ final class FirewallLogins extends SessionLogins
         }
     }
 
-    private function record(string $user, TokenInterface $token, bool $isAuthenticated): void
+    private function record(string $user, TokenInterface $token, bool $isAuthenticated, bool $mayBeToken = false): void
     {
         if ($this->isIncomplete && $user !== $this->user()) {
             $this->endLogin(Reason::REPLACED);
         }
         // A device stays one while its user logs in again.
-        $isDevice = !$this->isIncomplete && ($this->chain[0]->user ?? null) === $user;
+        $isDevice = !$this->isIncomplete && !$this->mayBeToken && ($this->chain[0]->user ?? null) === $user;
         $awaits = AddOns::awaitsSecondFactor($token);
         $enter = fn (?int $rememberedFor)
             => $this->enter($user, $isAuthenticated, $this->session->seconds(), $rememberedFor, $token->getUser(...));
         $this->ownsRememberMe() ? LoginCookie::withRememberMe($this->request(), $enter) : $enter(null);
         $this->isIncomplete = $awaits && !$isDevice && !end($this->chain)->isImpersonation;
+        // The check of a pending login would shorten the TTL of a remembered one.
+        $this->mayBeToken = $mayBeToken && !$isDevice && !$awaits && !LoginCookie::isRemembering($this->request());
         $this->authenticatedAt = $awaits ? 0 : $this->authenticatedAt;
         $this->save(false);
     }

@@ -44,6 +44,12 @@ final class LoginCookie
         }
     }
 
+    /** Whether the response will set a "remember me" cookie. */
+    public static function isRemembering(Request $request): bool
+    {
+        return (bool) $request->attributes->get(ResponseListener::COOKIE_ATTR_NAME)?->getValue();
+    }
+
     /** @param ?array{int, string, ?string, bool, ?string} $attributes */
     public function resume(?array $attributes, bool $isOldLogin): void
     {

@@ -6,6 +6,7 @@ namespace Holdfast\Symfony;
 
 use Closure;
 use Holdfast\Logins\LoginsException;
+use Holdfast\Logins\Reason;
 use Psr\Log\LoggerInterface;
 use Symfony\Bundle\SecurityBundle\Security;
 use Symfony\Component\HttpFoundation\RequestStack;
@@ -21,7 +22,6 @@ use Symfony\Contracts\Service\ServiceProviderInterface;
  * @method list<\Holdfast\Logins\Device> devicesOf(UserInterface|string $user)
  * @method bool end(string|\Stringable $id)
  * @method int endOthers()
- * @method int endAll(UserInterface|string $user, string $reason = 'application')
  * @method bool isConfirmed()
  * @method void confirm()
  * @method void markAsAuthenticated(UserInterface|string $user)
@@ -53,6 +53,19 @@ final class Logins implements ResetInterface
     public function __call(string $method, array $arguments): mixed
     {
         return $this->firewall()->$method(...$arguments);
+    }
+
+    /**
+     * Ends all logins of any user, also in the other firewalls that have the same provider, and returns their number.
+     *
+     * @param UserInterface|string $user
+     */
+    public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
+    {
+        $own = $this->firewall();
+        $alike = array_filter($this->all(), fn (FirewallLogins $other) => $other->hasUsersOf($own));
+
+        return array_sum(array_map(fn (FirewallLogins $logins) => $logins->endAll($user, $reason), $alike));
     }
 
     /** Without a name, it is the request's firewall, or else `main`. */

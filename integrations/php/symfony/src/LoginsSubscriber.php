@@ -5,37 +5,20 @@ declare(strict_types=1);
 namespace Holdfast\Symfony;
 
 use Symfony\Component\EventDispatcher\EventSubscriberInterface;
-use Symfony\Component\HttpFoundation\Request;
 use Symfony\Component\HttpKernel\Event\RequestEvent;
 use Symfony\Component\HttpKernel\Event\ResponseEvent;
 use Symfony\Component\HttpKernel\KernelEvents;
 use Symfony\Component\Security\Core\Authentication\Token\RememberMeToken;
-use Symfony\Component\Security\Http\Authenticator\AccessTokenAuthenticator;
-use Symfony\Component\Security\Http\Authenticator\AuthenticatorInterface;
-use Symfony\Component\Security\Http\Authenticator\Debug\TraceableAuthenticator;
-use Symfony\Component\Security\Http\Authenticator\InteractiveAuthenticatorInterface;
-use Symfony\Component\Security\Http\Authenticator\Passport\Badge\UserBadge;
 use Symfony\Component\Security\Http\Event\AuthenticationTokenCreatedEvent;
 use Symfony\Component\Security\Http\Event\CheckPassportEvent;
 use Symfony\Component\Security\Http\Event\LoginSuccessEvent;
 use Symfony\Component\Security\Http\Event\LogoutEvent;
 use Symfony\Component\Security\Http\Event\TokenDeauthenticatedEvent;
-use Throwable;
 use WeakMap;
 
 /** @internal */
 final class LoginsSubscriber implements EventSubscriberInterface
 {
-    /** The names under which a request has that header, or parts of it. */
-    private const AUTHORIZATION = [
-        'Authorization',
-        'HTTP_AUTHORIZATION',
-        'REDIRECT_HTTP_AUTHORIZATION',
-        'PHP_AUTH_USER',
-        'PHP_AUTH_PW',
-        'PHP_AUTH_DIGEST',
-    ];
-
     /** @var WeakMap<object, 'credentials'|'cookie'> what each passport proves. Those of Security::login() are absent. */
     private WeakMap $passports;
 
@@ -93,12 +76,13 @@ final class LoginsSubscriber implements EventSubscriberInterface
     {
         $logins = $this->logins->ifProtected($event->getFirewallName());
         $proof = $this->passports[$event->getPassport()] ?? null;
-        if ($proof === 'credentials' && self::isStateless($event)) {
+        if ($proof === 'credentials' && ApiTokens::isCertain($event)) {
             $logins?->ignoreToken();
         } elseif ($proof !== 'cookie' && $logins !== null) {
             // Security::login() can name a firewall although the request has none.
             $this->logins->open();
-            $logins->loggedIn($event->getAuthenticatedToken(), $proof === 'credentials');
+            $mayBeToken = $proof === 'credentials' && ApiTokens::isPossible($event);
+            $logins->loggedIn($event->getAuthenticatedToken(), $proof === 'credentials', $mayBeToken);
         }
     }
 
@@ -124,56 +108,6 @@ final class LoginsSubscriber implements EventSubscriberInterface
         }
         foreach ($contexts as $logins) {
             $logins->settleResponse($event->getResponse());
-        }
-    }
-
-    /** Whether the client sends its credentials with each request, as with an API token or HTTP Basic. */
-    private static function isStateless(LoginSuccessEvent $event): bool
-    {
-        $authenticator = $event->getAuthenticator();
-        if ($authenticator instanceof TraceableAuthenticator) {
-            $authenticator = $authenticator->getAuthenticator();
-        }
-        if ($authenticator instanceof InteractiveAuthenticatorInterface && $authenticator->isInteractive()) {
-            return false;
-        }
-
-        return $event->getResponse() === null
-            && ($authenticator instanceof AccessTokenAuthenticator || self::usedHeader($authenticator, $event));
-    }
-
-    /**
-     * Whether the credentials were in the header `Authorization`. A browser also sends it for other reasons, such as a
-     * web server's own password protection. In doubt, it counts as a token, which must not get a session.
-     */
-    private static function usedHeader(AuthenticatorInterface $authenticator, LoginSuccessEvent $event): bool
-    {
-        $request = $event->getRequest();
-        if (!$request->headers->has('Authorization')) {
-            return false;
-        }
-        $without = clone $request;
-        foreach (self::AUTHORIZATION as $name) {
-            $without->headers->remove($name);
-            $without->server->remove($name);
-        }
-        if (!self::supports($authenticator, $without)) {
-            return true;
-        }
-        $needsParameter = !self::supports($authenticator, $without->duplicate(query: [], request: []));
-        $user = $event->getPassport()->getBadge(UserBadge::class)?->getUserIdentifier();
-        $namesAnotherUser = $request->getUser() !== null && $request->getUser() !== $user;
-
-        return !$needsParameter && !$namesAnotherUser;
-    }
-
-    /** An authenticator may throw at a request that its own clients never send. */
-    private static function supports(AuthenticatorInterface $authenticator, Request $request): bool
-    {
-        try {
-            return $authenticator->supports($request) !== false;
-        } catch (Throwable) {
-            return false;
         }
     }
 }

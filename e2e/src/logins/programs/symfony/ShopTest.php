@@ -121,6 +121,34 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->assertSame(array_map(fn (array $case) => ['gil', $case[3]], $cases), $found);
     }
 
+    public function testRepeatedTokenLeavesItsLoginPending(): void
+    {
+        if (getenv('HOLDFAST_TEST_URL')) $this->markTestSkipped('It needs the stand-in.');
+        $browser = $this->browser();
+        $browser->disableReboot();
+        $states = fn () => array_column(self::getContainer()->get('logins')->devicesOf('ida'), 'isPending');
+        foreach (['/?link=ida', '/?link=ida', '/outside', '/admin/page', '/?link=ida'] as $path) $this->visit($browser, $path);
+        $this->assertSame([true], $states());
+        foreach ([1, 2] as $_) $this->assertSame('ida', $this->visit($browser, '/')['user']);
+        $this->assertSame([false], $states());
+    }
+
+    public function testEndAllCoversTheFirewallsOfOneProvider(): void
+    {
+        if (getenv('HOLDFAST_TEST_URL')) $this->markTestSkipped('It needs the stand-in.');
+        $browser = $this->browser();
+        $browser->disableReboot();
+        $this->visit($browser, '/login/jo?_username=jo&_password=secret');
+        $this->visit($browser, '/become/jo?firewall=forum');
+        $this->visit($browser, '/admin/login?_username=jo&_password=secret');
+        $logins = self::getContainer()->get('logins');
+        $counts = fn () => array_map(fn ($name) => count($logins->firewall($name)->devicesOf('jo')), ['main', 'forum', 'admin']);
+        $this->assertSame([1, 1, 1], $counts());
+        $browser->getCookieJar()->clear();
+        $this->visit($browser, '/end-all/jo');
+        $this->assertSame([0, 0, 1], $counts());
+    }
+
     public function testTransitionWithoutAccounts(): void
     {
         $application = new Symfony\Bundle\FrameworkBundle\Console\Application(self::bootKernel());

@@ -126,6 +126,7 @@ class OwnAuthenticator extends Symfony\Component\Security\Http\Authenticator\Abs
 
     public function authenticate(Request $request): SelfValidatingPassport
     {
+        if ($request->query->has('expired')) throw new AuthenticationException();
         $name = $request->query->get('link') ?? $request->headers->get('Link-For') ?? $request->getUser();
         return new SelfValidatingPassport(new UserBadge($name ?? substr($request->headers->get('Authorization'), 4)));
     }
@@ -137,7 +138,7 @@ class OwnAuthenticator extends Symfony\Component\Security\Http\Authenticator\Abs
 
     public function onAuthenticationFailure(Request $request, AuthenticationException $exception): ?Response
     {
-        return null;
+        return new Response(status: 401);
     }
 }
 
