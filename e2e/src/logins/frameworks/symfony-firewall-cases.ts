@@ -90,6 +90,19 @@ export async function independentLogins(site: Site): Promise<void> {
   assert.equal(await userIn(second, 'shared', desk), null, 'a deletion missed a shared context');
 }
 
+/** The same user gets a record of her own in a second firewall, which must not outlive a deletion that it races with. */
+export async function sameUser(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const thief = await first.addDevice(ann);
+  await site.servers.gates.hold(
+    (gate) => first.send(thief, `become/${ann.name}`, { firewall: 'forum', gate }),
+    () => site.deleteUser(ann),
+  );
+  assert.equal(await userIn(second, 'forum', thief), null, 'an ended login continued in another firewall');
+  assert.equal(await lettersOf(site, ann, `${site.prefix}forum:`), '', 'an ended login left a fresh record');
+}
+
 export async function endings(site: Site): Promise<void> {
   const [first, second] = await site.pair();
   for (const route of ['logout', 'forget', 'admin/forget']) {

@@ -56,6 +56,7 @@ function variant(suite: PhpSuite, query = ''): Variant {
     ownCases: {
       'firewalls-impersonation': { run: firewalls.impersonation },
       'firewalls-independent': { run: firewalls.independentLogins },
+      'firewalls-same-user': { run: firewalls.sameUser },
       'firewalls-endings': { run: firewalls.endings },
       'firewalls-previous-release': { run: firewalls.besidePreviousRelease, isSlow: true, needs: 'tap' },
       'second-factor': { run: own.secondFactor },
