@@ -95,7 +95,7 @@ const removals: readonly Removal[] = [
   removal('guards-independent', 'noticing a registration', [events, "Registered::class => 'authenticated',", '']),
   removal('guards-previous-release', 'refusing a lost requirement', [core, '? !$chain[0]->isImpersonation', '? true']),
   removal('open-page', 'keeping the CSRF token', [guard, 'session()->migrate(true);', 'session()->regenerate(true);']),
-  removal('open-page', 'noticing another instance', [guard, '$this->changed = $this->idOf($user);', '']),
+  removal('open-page', 'noticing another instance', [guard, '$this->changed[] = $this->idOf($user);', '']),
   removal('token-password', 'noticing a changed model', [events, "'eloquent.updated: *' => 'updated',", '']),
   removal('longer-sessions', 'lengthening', [guard, '$this->outlast($this->sessionSeconds());', '']),
   removal('destroyed-session', 'ending its record', [guard, '$this->abandon($this->cookies->isKept());', '']),

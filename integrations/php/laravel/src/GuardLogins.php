@@ -32,8 +32,8 @@ final class GuardLogins extends SessionLogins
     private bool $isUnnamed = false;
     /** @var list<string> the users whose accounts this request has deleted */
     private array $deleted = [];
-    /** The session's user, if Eloquent has saved a new password for that user in this request. */
-    private ?string $changed = null;
+    /** @var list<string> the session's user, once for each new hash of the password that Eloquent has saved */
+    private array $changed = [];
     /** @var array<string, mixed> the login as the session last had it, which an error must not lose */
     private array $saved = [];
     private bool $isOpen = false;
@@ -146,7 +146,7 @@ final class GuardLogins extends SessionLogins
     public function passwordWasSaved(Authenticatable $user): void
     {
         if ($this->id === $this->textOf($user->getAuthIdentifier())) {
-            $this->changed = $this->idOf($user);
+            $this->changed[] = $this->idOf($user);
         } else {
             $this->endAll($user, Reason::PASSWORD_CHANGE);
         }
@@ -278,10 +278,11 @@ final class GuardLogins extends SessionLogins
     private function followNewPassword(): void
     {
         $user = session()->has($this->guard->getName()) ? $this->user() : null;
-        [$changed, $this->changed] = [$this->changed, null];
-        if ($changed !== null && $changed !== $user) {
-            $this->endLogins($changed, Reason::PASSWORD_CHANGE);
-        } elseif ($user !== null && ($changed === $user || $this->password->hasChanged($this->id))) {
+        $changed = array_splice($this->changed, 0);
+        foreach (array_diff($changed, [$user]) as $former) {
+            $this->endLogins($former, Reason::PASSWORD_CHANGE);
+        }
+        if ($user !== null && (in_array($user, $changed, true) || $this->password->hasChanged($this->id))) {
             $this->renewAndEndOthers();
         }
     }
@@ -346,14 +347,14 @@ final class GuardLogins extends SessionLogins
         $this->cookies->forgetSecret();
     }
 
-    /** `Auth::logoutOtherDevices()` has checked the password, and rehashed it. */
+    /** `Auth::logoutOtherDevices()` has checked the password, and rehashed it. An earlier new hash was a change. */
     private function loggedOutOthers(): void
     {
         $this->password->reset();
         if (session()->has($this->guard->getName()) && !$this->isBasic()) {
-            $this->changed = null;
+            $reason = count(array_splice($this->changed, 0)) > 1 ? Reason::PASSWORD_CHANGE : Reason::OTHER_DEVICE;
             $this->confirm();
-            $this->endOthers();
+            $this->renewAndEndOthers($reason) ?? abort(401, 'This login has ended.');
         }
     }
 
