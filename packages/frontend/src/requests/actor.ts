@@ -31,6 +31,7 @@ function mayEndSessions(command: ListenerWrite | TxnOperation | Effect): boolean
       return false;
     // The leader drops the actor of an `execute` request whose commands turn out to delete nothing.
     case 'execute':
+    case 'load-members':
     case 'regenerate':
     case 'set-user':
       return true;
