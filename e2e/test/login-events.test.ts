@@ -7,11 +7,14 @@ import { until } from '../../test-kit/src/waiting.ts';
 
 const page = readFileSync(new URL('../../docs/using/events.md', import.meta.url), 'utf8');
 const recipe = /```js\n(export async function followLogins.*?)```/s.exec(page)?.[1] ?? assert.fail();
+/** The page's example of the argument `prefix`, for the package's prefix `shop:`. */
+const example: string = JSON.parse(`"${/`'(\S*shop:login:d)'`/.exec(page)?.[1] ?? assert.fail()}"`);
 
 describe('docs/using/events.md: followLogins', function () {
   this.timeout(60_000);
   const server = useRedisNode();
-  const redis = server.connect();
+  // The manual gives the records a database of their own.
+  const redis = server.connect({ db: 1 });
   const send = (line: string) => redis.call(...(line.split(' ') as [string]));
   let prefix: string;
   let user: string;
@@ -39,7 +42,8 @@ describe('docs/using/events.md: followLogins', function () {
       await delay;
     };
     const abort = new AbortController();
-    const running = followLogins(server.node.client(), prefix, known, notify, abort.signal);
+    const idPrefix = example.replace('shop:login:d', prefix);
+    const running = followLogins(server.node.client(), idPrefix, known, notify, abort.signal);
     const ended = assert.rejects(running, { name: 'AbortError' });
     stop = () => {
       abort.abort();
