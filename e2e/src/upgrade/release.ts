@@ -40,8 +40,8 @@ export async function runReleased(...args: string[]): Promise<string> {
 }
 
 export async function releasedClient(nodes: readonly string[]): Promise<Client> {
-  const library: { Client: typeof Client } = await import(
-    pathToFileURL(resolve(clone, 'packages/client/dist/index.js')).href
-  );
+  // `WebRelease` loads the previous release's sources, and a second copy of its client would declare each threshold twice.
+  const path = isPrevious ? 'packages/client/src/index.ts' : 'packages/client/dist/index.js';
+  const library: { Client: typeof Client } = await import(pathToFileURL(resolve(clone, path)).href);
   return new library.Client({ nodes, timeoutMs: 60_000 });
 }
