@@ -33,15 +33,15 @@ export function sessionDocument({ id, metadata }: Item, data: unknown, wallOffse
 
 /** A session event. `data` is present only if the session has ended. */
 interface Event extends Omit<SessionEvent, 'order' | 'data' | 'details'> {
-  readonly cause: string | null;
-  readonly by: string | null;
-  readonly reason: string | null;
+  readonly cause?: string | null;
+  readonly by?: string | null;
+  readonly reason?: string | null;
   readonly next: string;
   readonly data?: unknown;
 }
 
 export function eventDocument(
-  { type, id, revision, next, timeMs, metadata, cause, by, reason, ...rest }: Event,
+  { type, id, revision, next, timeMs, metadata, cause = null, by = null, reason = null, ...rest }: Event,
   wallOffsetMs: number,
 ): object {
   const event = { type, id, revision, next, time: formatTime(timeMs + wallOffsetMs), cause, by, reason };

@@ -28,7 +28,7 @@ describe('the writes of SESSION.CHECK', () => {
   const check = (...options: Word[]) => redis.call('SESSION.CHECK', key, user, ...options);
   const metadata = async () => (await server.node.client().meta(key)) ?? assert.fail('the record is gone');
   const addresses = async () => addressesIn((await metadata()).tags);
-  const started = (count: number) => until(`${count} writes have started`, () => writes.length >= count);
+  const started = (count: number) => until(`${count} writes have started`, async () => writes.length >= count);
   /** The reads let a job that the last check has started reach its write. */
   async function settled(): Promise<void> {
     for (let reads = 0; reads < 2; reads += 1) await other.exists(key);

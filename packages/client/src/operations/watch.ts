@@ -72,11 +72,11 @@ export interface WatchEvent<T> {
    * Why the session ended, as in the history of ended sessions, or `renamed` on both events of a change of ID. Null for
    * other events, and below state machine version 10. Later releases may add causes.
    */
-  readonly cause: EventDetails['cause'] | null;
+  readonly cause?: EventDetails['cause'] | null;
   /** The name of the token that ended or renamed the session, if it is known. */
-  readonly by: string | null;
+  readonly by?: string | null;
   /** The text that the holder of that token gave, which nothing verifies. */
-  readonly reason: string | null;
+  readonly reason?: string | null;
 }
 
 /** The public interface of `Watch`, compatible across installed copies of this package. */
