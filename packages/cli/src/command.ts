@@ -173,6 +173,7 @@ export function deletingCommand(io: Io, name: string): Command {
     '--reason <text>',
     `why, for the history and the events; at most ${limits.reasonBytesMax} bytes`,
     (value) => {
+      if (value === '') throw usageError('--reason is empty', 'omit it, or check for an unset shell variable');
       checkReason(value);
       return value;
     },
