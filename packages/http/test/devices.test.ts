@@ -121,6 +121,13 @@ describe("the routes for a user's devices", function () {
     assert.equal((await as('alice', `DELETE /v1/devices?user=di&device=${rows[0].name}`)).json.deleted, 2);
   });
 
+  it("spare a session whose ID begins with the ended device's", async () => {
+    for (const id of ['s1', 's12']) await server.node.client().store(id, 1, { user: 'ed', tags: [`device:${id}`] });
+    const { name } = (await list('ed')).find(({ device }: { device: string }) => device === 's1');
+    assert.equal((await as('alice', `DELETE /v1/devices?user=ed&device=${name}`)).json.deleted, 1);
+    assert.deepEqual(await connections[0].keys('*'), ['s12']);
+  });
+
   it('name the mistake in a request, and end nothing', async () => {
     await logIn(0, 'ann', 'phone');
     const mistakes = [
