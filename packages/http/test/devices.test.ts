@@ -111,6 +111,13 @@ describe("the routes for a user's devices", function () {
     assert.equal(await connections[0].dbsize(), 1);
   });
 
+  it('refuse a search outside the scope, which would otherwise seem to find the user logged out', async () => {
+    for (const within of ['db=0', 'db=3', 'application=blog:', 'db=5&application=blog:']) {
+      for (const route of ['GET /v1/devices?', 'GET /v1/devices/history?', 'DELETE /v1/devices?device=all&'])
+        assert.equal((await as('shop5', `${route}user=cy&${within}`)).status, 403, route + within);
+    }
+  });
+
   it('give sessions that began together and look alike one name, which ends both', async () => {
     const thenDo = ['a', 'b', 'c'].map((id) => ({ type: 'store' as const, id, data: 1, user: 'di' }));
     await server.node.client().txn({ thenDo });
@@ -145,6 +152,8 @@ describe("the routes for a user's devices", function () {
       assert.equal(status, 400, query);
       assert.match(json.error.message, message);
     }
+    const tooLong = await as('alice', `DELETE /v1/devices?user=ann&device=all&application=${'x'.repeat(3_000)}`);
+    assert.equal(tooLong.json.error.code, 'TOO_LARGE');
     assert.equal(await connections[0].dbsize(), 1);
   });
 });

@@ -1,8 +1,8 @@
 /** The routes for a user's devices. They are all that a helpdesk may do with sessions, and the dashboard uses them for every role. */
 import { historyDocument, locate, Selection } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
-import type { Requester } from '@holdfast/frontend';
-import { addressesIn, checkQuery, deviceIn, invalid } from '@holdfast/protocol';
+import { outsideScope, type Requester } from '@holdfast/frontend';
+import { addressesIn, checkCommand, checkQuery, deviceIn, invalid, narrowToScope, prefixOf } from '@holdfast/protocol';
 import { type Operation, operation } from '../api/operation.ts';
 import { integer, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
@@ -32,6 +32,7 @@ export const deviceRoutes: readonly Operation[] = [
     async run({ requester: caller, query, options }) {
       if (caller.principal.role !== 'helpdesk') caller.require('read', 'listDevices');
       const search = searchOf(query);
+      checkSelectable(caller, 'listDevices', search);
       const { rows, isComplete } = await actFor(caller, 'listDevices', query, (requester) =>
         readRows(requester, search.user, selectionOf(requester, search), options),
       );
@@ -50,6 +51,7 @@ export const deviceRoutes: readonly Operation[] = [
     async run({ requester: caller, query, options }) {
       const { device, sessionId } = query;
       const search = searchOf(query);
+      checkSelectable(caller, 'endDevices', search);
       if ((device === undefined) === (sessionId === undefined))
         throw invalid(
           'the request must name one device, or all',
@@ -86,7 +88,7 @@ export const deviceRoutes: readonly Operation[] = [
   }),
 ];
 
-/** @throws {RequestError} VALIDATION */
+/** @throws {RequestError} VALIDATION, TOO_LARGE */
 function searchOf({ user, db, application, prefix: given }: Values<typeof searchParameters>): Search {
   if (user === undefined) throw invalid('the query parameter user is missing', 'add it, as in /v1/devices?user=42');
   if (application !== undefined && given !== undefined)
@@ -98,7 +100,21 @@ function searchOf({ user, db, application, prefix: given }: Values<typeof search
   checkQuery({ type: 'history', filter, limit: 1, cursor: null });
   if (prefix !== undefined && locate(prefix).db !== 0)
     throw invalid('the prefix begins with a database', 'specify the database with db');
+  if (application !== undefined)
+    checkCommand({ type: 'revoke-keys', user, db: db ?? 0, prefix: prefix ?? '', exceptId: null });
   return { user, ...within, ...(prefix && { prefix }) };
+}
+
+/**
+ * A selection filters some searches itself, so one outside the token's scope would seem to find the user logged out.
+ * @throws {RequestError} FORBIDDEN
+ */
+function checkSelectable({ service, principal }: Requester, action: string, search: Search): void {
+  const { scope } = principal;
+  const { db = scope?.db ?? 0, prefix = '' } = search;
+  const filter = { prefix: prefixOf(db) + prefix };
+  if (scope !== undefined && (db !== scope.db || narrowToScope(scope, filter) === undefined))
+    throw service.refuse(principal, outsideScope(principal, action, 'keys'));
 }
 
 function selectionOf(requester: Requester, { db, ...filter }: Search): Selection {
