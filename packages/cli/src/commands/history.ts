@@ -33,7 +33,11 @@ export function historyCommand(io: Io): Command {
       'with --since: only those that these tokens ended (names, separated by commas)',
       tokenNames,
     )
-    .option('--not-by <token,...>', 'with --since: omit expiries, evictions and those that these tokens ended', tokenNames)
+    .option(
+      '--not-by <token,...>',
+      'with --since: omit expiries, evictions and those that these tokens ended',
+      tokenNames,
+    )
     .option('--db <n>', 'only this Redis database (default: all)', integerOption('--db', 0, DATABASES_MAX - 1))
     .option('--prefix <prefix>', 'only keys with this prefix')
     .option(
