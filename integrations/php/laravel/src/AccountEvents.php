@@ -79,10 +79,11 @@ final class AccountEvents
     private static function isOfRequest(Model $user): bool
     {
         $names = [auth()->getDefaultDriver(), ...(config('auth.guards.sanctum') === null ? [] : ['sanctum'])];
-        $hasUser = fn (string $name) => auth($name)->hasUser() && auth($name)->user() instanceof Model
-            && $user->is(auth($name)->user());
+        $isSame = fn (?object $other) => $other instanceof Model && $user->is($other);
+        $hasUser = fn (string $name) => auth($name)->hasUser() && $isSame(auth($name)->user());
 
-        return auth()->hasResolvedGuards() && array_filter($names, $hasUser) !== [];
+        return auth()->hasResolvedGuards()
+            && ($isSame(app(Guards::class)->loggedOutUser()) || array_filter($names, $hasUser) !== []);
     }
 
     private static function hasNewPassword(Model&Authenticatable $user): bool

@@ -40,6 +40,7 @@ final class GuardLogins extends SessionLogins
     private bool $isOutside = false;
     private bool $hasFailed = false;
     private bool $hasRecalled = false;
+    private bool $hasAttempted = false;
     private bool $isBasicAttempt = false;
     /** The user whose credentials this request has presented. */
     private mixed $validated = null;
@@ -139,7 +140,7 @@ final class GuardLogins extends SessionLogins
     /** @internal Whether the guard is about to admit this user by the password, which it may first rehash. */
     public function isAttempting(Authenticatable $user): bool
     {
-        return $user === $this->guard->getLastAttempted() && $user !== $this->guard->getUser();
+        return $this->hasAttempted && $user === $this->guard->getLastAttempted() && $user !== $this->guard->getUser();
     }
 
     /** @internal If this request is one of the user's devices, `settle` spares it, and ends the others. */
@@ -163,9 +164,7 @@ final class GuardLogins extends SessionLogins
     public function handle(object $event): void
     {
         match ($event::class) {
-            Events\Attempting::class => $this->isBasicAttempt = $this->request()->getPassword() !== null
-                && $this->request()->getPassword() === ($event->credentials['password'] ?? null)
-                && in_array($this->request()->getUser(), $event->credentials, true),
+            Events\Attempting::class => $this->attempting($event),
             Events\Validated::class => $this->validated = $event->user->getAuthIdentifier(),
             Events\Authenticated::class => $this->loaded($event->user),
             Events\Login::class => $this->loggedIn($event),
@@ -292,6 +291,14 @@ final class GuardLogins extends SessionLogins
     {
         $isReplaced = $user === ($this->chain[0]->user ?? null) && $user !== $this->user();
         $this->records->endAll($user, $isReplaced ? $this->chain[0] : null, $reason);
+    }
+
+    private function attempting(Events\Attempting $event): void
+    {
+        $this->hasAttempted = true;
+        $this->isBasicAttempt = $this->request()->getPassword() !== null
+            && $this->request()->getPassword() === ($event->credentials['password'] ?? null)
+            && in_array($this->request()->getUser(), $event->credentials, true);
     }
 
     private function loaded(Authenticatable $user): void

@@ -11,7 +11,9 @@ use Holdfast\Logins\Reason;
 use Holdfast\Logins\Records;
 use Illuminate\Auth\EloquentUserProvider;
 use Illuminate\Auth\Events\Authenticated;
+use Illuminate\Auth\Events\CurrentDeviceLogout;
 use Illuminate\Auth\Events\Login;
+use Illuminate\Auth\Events\Logout;
 use Illuminate\Auth\SessionGuard;
 use Illuminate\Contracts\Auth\Authenticatable;
 use Illuminate\Http\Request;
@@ -27,6 +29,8 @@ final class Guards
     private bool $hasServed = false;
     /** The user whom code outside a request with a session, such as a job, has last logged in. */
     private ?object $loggedInOutside = null;
+    /** The user whom the running request has last logged out. */
+    private ?object $loggedOut = null;
 
     /** @param list<mixed> $arguments */
     public function __call(string $method, array $arguments): mixed
@@ -104,6 +108,12 @@ final class Guards
         return $this->request !== null;
     }
 
+    /** @internal */
+    public function loggedOutUser(): ?object
+    {
+        return $this->loggedOut;
+    }
+
     /** Serves a request whose session has been loaded. If this throws, Laravel does not save the session. */
     public function around(Request $request, Closure $next): mixed
     {
@@ -127,7 +137,7 @@ final class Guards
 
             return $response;
         } finally {
-            $this->request = $outer;
+            [$this->request, $this->loggedOut] = [$outer, null];
         }
     }
 
@@ -136,6 +146,9 @@ final class Guards
     {
         $isProtected = in_array($event->guard, $this->names(), true);
         if ($this->request !== null && $isProtected) {
+            if ($event instanceof Logout || $event instanceof CurrentDeviceLogout) {
+                $this->loggedOut = $event->user;
+            }
             $this->guard($event->guard)->handle($event);
         } elseif ($isProtected && $this->isRecalledWithoutSession($event)) {
             $this->anew($event->guard)->handle($event);

@@ -327,6 +327,29 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         }
     }
 
+    public function testPasswordChangeAfterALogout(): void
+    {
+        Route::get('/log/out/and/change', function () {
+            $user = Auth::user();
+            Auth::logout();
+            $user->update(['password' => bcrypt('secret')]);
+        })->middleware('web');
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        $this->visit('desk', '/log/out/and/change')->assertOk();
+        $this->assertNull($this->visit('laptop', '/')['user']);
+    }
+
+    public function testPasswordChangeOfTheValidatedUser(): void
+    {
+        Route::get('/validate/and/change', function () {
+            Auth::validate(['name' => 'ann', 'password' => 'secret']);
+            Auth::getLastAttempted()->update(['password' => bcrypt('secret')]);
+        })->middleware(['web', 'auth']);
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        $this->visit('desk', '/validate/and/change')->assertOk();
+        $this->assertSame(['ann', null], [$this->visit('desk', '/')['user'], $this->visit('laptop', '/')['user']]);
+    }
+
     public function testRehashInASecondGuardEndsNoDevice(): void
     {
         config(['auth.guards.admin.provider' => 'users']);
