@@ -21,10 +21,14 @@ export async function flagsPage(): Promise<string> {
       .map((name) => optionItems(commands.get(name) as Command))
       .reduce((shared, items) => shared.filter((item) => items.includes(item)))
       .filter((item) => !common.includes(item));
+  const write = sharedBy('store', 'touch');
   const groups: Group[] = [
     { heading: 'Common flags', items: common },
-    { heading: 'Write flags', items: sharedBy('store', 'touch') },
+    { heading: 'Write flags', items: write },
     { heading: 'Conditions', items: sharedBy('delete', 'list', 'count') },
+    { heading: 'Server flags', items: sharedBy('start', 'proxy') },
+    { heading: 'Limit flags', items: sharedBy('store', 'set-user').filter((item) => !write.includes(item)) },
+    { heading: 'Migration flags', items: sharedBy('import', 'export') },
   ];
   const sections = [
     ...groups.map(({ heading, items }) => `## ${heading}\n\n${items.join('\n')}`),
