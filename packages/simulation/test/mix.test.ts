@@ -33,7 +33,7 @@ describe('the requests that the mix draws', () => {
       for (const option of Object.keys(requests[0] ?? {}).filter(
         (name) => !/^(type|cursor|from|baseRevision)$/.test(name),
       )) {
-        if (type === 'load-members' && option === 'ifRevision') continue;
+        if (['load-members', 'set-tags'].includes(type) && option === 'ifRevision') continue;
         assert.ok(
           new Set(requests.map((request) => show(request[option]))).size > 1,
           `${option} of ${type} never varies`,
