@@ -24,7 +24,9 @@ describe('watch', () => {
     assert.equal(exitCode, 0);
     const [first, second] = stdout.trim().split('\n');
     const { metadata: shown, ...event } = JSON.parse(first ?? '');
-    assert.deepEqual(event, { type: 'create', id: 'a', revision: 8, next: '8.1', time: '1970-01-01T00:00:01.000Z' });
+    const time = '1970-01-01T00:00:01.000Z';
+    const ending = { cause: null, by: null, reason: null };
+    assert.deepEqual(event, { type: 'create', id: 'a', revision: 8, next: '8.1', time, ...ending });
     assert.equal(shown.revision, 7);
     assert.deepEqual(JSON.parse(second ?? '').data, { cart: ['1970-01-01T00:00:00.000Z'] });
     assert.match(stderr, /watching from revision 5/);
