@@ -131,8 +131,8 @@ async function upgradesFrom(version: number): Promise<void> {
   assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
   for (const { stderr } of [n1, n2, n3]) assert.doesNotMatch(stderr, /switched to/);
   await n1.stop();
-  await cluster.start(n1, []);
-  await untilSwitched(processes.nodes);
+  // Only the end of a node's output is kept, and the load's audit records soon displace the message of the switch.
+  await Promise.all([cluster.start(n1, []), untilSwitched(processes.nodes)]);
   assert.equal(await isHeld(), false);
   await checkVersion(cluster, processes, MACHINE_VERSION_MAX);
   await cluster.settle();
