@@ -50,9 +50,10 @@ describe('client-side caching through a proxy', () => {
     const call = `evalsha ${sha} 1 lock\r\n`;
     for (const request of [call, `evalsha_ro ${sha} 1 lock\r\n`, `multi\r\n${call}exec\r\n`]) {
       await redis.set('lock', 'held');
-      await wire.send(request, 'held\r\n');
+      const received = await upTo('held\r\n', wire, request.trimEnd());
       await redis.del('lock');
-      await wire.send('', invalidationOf('lock'));
+      // A late invalidation for the SET can arrive together with the reply, and ends the tracking of the key.
+      if (!received.endsWith(invalidationOf('lock'))) await wire.send('', invalidationOf('lock'));
     }
   });
 
