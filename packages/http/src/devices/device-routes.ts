@@ -2,7 +2,16 @@
 import { historyDocument, locate, Selection } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
 import { outsideScope, type Requester } from '@holdfast/frontend';
-import { addressesIn, checkCommand, checkQuery, deviceIn, invalid, narrowToScope, prefixOf } from '@holdfast/protocol';
+import {
+  addressesIn,
+  checkCommand,
+  checkQuery,
+  deviceIn,
+  invalid,
+  narrowToScope,
+  prefixOf,
+  recordsPrefixOf,
+} from '@holdfast/protocol';
 import { type Operation, operation } from '../api/operation.ts';
 import { integer, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
@@ -94,7 +103,7 @@ function searchOf({ user, db, application, prefix: given }: Values<typeof search
   if (application !== undefined && given !== undefined)
     throw invalid('application and prefix are both given', 'specify only one of them');
   // The whole prefix must match, so unlike `prefix`, this reveals no ID.
-  const prefix = application === undefined ? given : `${application}login:`;
+  const prefix = application === undefined ? given : recordsPrefixOf(application);
   const within = db === undefined ? {} : { db };
   const filter = { user, ...within, ...(prefix !== undefined && { keyPrefix: prefix }) };
   checkQuery({ type: 'history', filter, limit: 1, cursor: null });

@@ -9,6 +9,7 @@ import {
   loginStateOf,
   mayBeApplied,
   RequestError,
+  transitionsPrefixOf,
 } from '@holdfast/protocol';
 import { type DeviceName, isNamed, recordsOf } from './device-records.ts';
 
@@ -65,7 +66,7 @@ export class DeviceEnding {
   async #end(ids: readonly string[]): Promise<number> {
     const keys = ids.flatMap((id) => loginKeyOf(id) ?? []).filter(({ kind }) => kind !== 'transition');
     // The transition record goes first, because the device could otherwise return under it.
-    for (const prefix of new Set(keys.map(({ recordsPrefix }) => `${recordsPrefix}t`))) {
+    for (const prefix of new Set(keys.map(({ applicationPrefix }) => transitionsPrefixOf(applicationPrefix)))) {
       for (const id of await this.#idsAt(prefix)) if (loginKeyOf(id)?.kind === 'transition') await this.#delete(id);
     }
     let deleted = 0;

@@ -32,11 +32,21 @@ export interface LoginKey {
 /** `pending`: the login has not come back yet. `machine`: it never counts as a device. */
 export type LoginState = 'pending' | 'machine';
 
+/** The start that all of an application's login records share. */
+export function recordsPrefixOf(applicationPrefix: string): string {
+  return `${applicationPrefix}login:`;
+}
+
+/** The start that an application's transition records share. */
+export function transitionsPrefixOf(applicationPrefix: string): string {
+  return `${recordsPrefixOf(applicationPrefix)}t`;
+}
+
 /** Undefined if this is not the ID or key of a login record. */
 export function loginKeyOf(id: string): LoginKey | undefined {
   const [, applicationPrefix, letter] = /^(.*)login:([dit])[0-9a-f]{31}$/s.exec(id) ?? [];
   if (applicationPrefix === undefined) return undefined;
-  const recordsPrefix = `${applicationPrefix}login:`;
+  const recordsPrefix = recordsPrefixOf(applicationPrefix);
   const kind = recordKinds[letter as keyof typeof recordKinds];
   return { kind, applicationPrefix, recordsPrefix, kindPrefix: recordsPrefix + letter };
 }

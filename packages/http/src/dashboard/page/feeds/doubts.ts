@@ -1,4 +1,5 @@
 /** Looks for logins that a search for a user may miss. This lists other users' sessions, so it is not for a helpdesk. */
+import { recordsPrefixOf } from '@holdfast/protocol/login-records';
 import { sessionsPrefixOf } from '@holdfast/protocol/login-signs';
 import type { Device, UserSearch } from './devices.ts';
 import { isInternal, loginRecordOf } from './keys.ts';
@@ -20,7 +21,7 @@ export interface Doubts {
 export async function findDoubts(search: UserSearch, devices: readonly Device[]): Promise<Doubts | undefined> {
   if (isHelpdesk) return undefined;
   const { user, application, ...others } = search;
-  const within = application === undefined ? others : { ...others, prefix: `${application}login:` };
+  const within = application === undefined ? others : { ...others, prefix: recordsPrefixOf(application) };
   const found = devices.flatMap(({ id }) => (id === undefined ? [] : { id }));
   const sample = await findSessions(within, null).catch(() => undefined);
   const users = (sample?.items ?? []).filter(({ id }) => !isInternal(id)).map(({ metadata }) => metadata.user);
