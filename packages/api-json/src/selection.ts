@@ -15,9 +15,9 @@ import {
   limits,
   mayBeApplied,
   type Operation,
+  partialDeletion,
   prefixOf,
   type Request,
-  RequestError,
 } from '@holdfast/protocol';
 
 /** A database's number, or `all`. Without one, a prefix is matched against whole IDs. */
@@ -191,9 +191,7 @@ export class Selection {
       };
       total += await this.#client.deleteMatching(filter, { ...options, onProgress }).catch((error: unknown) => {
         if (total === 0 || !isRequestError(error) || mayBeApplied(error.failure)) throw error;
-        // This error would say that nothing was written.
-        const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${soFar}`;
-        throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
+        throw partialDeletion(error, soFar);
       });
     }
     return total;

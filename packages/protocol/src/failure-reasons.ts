@@ -3,7 +3,7 @@
  * The state machine cannot add it, because its failures are stored and must have the same bytes in every release. Do
  * not change these messages: earlier releases match on them too.
  */
-import { describe, type Failure, type FailureCode, type FailureReason } from './errors.ts';
+import { describe, type Failure, type FailureCode, type FailureReason, RequestError } from './errors.ts';
 
 const textsBeforeReasons: readonly (readonly [FailureCode, RegExp, FailureReason])[] = [
   ['VALIDATION', /^this backup is not in progress on this node$/, 'backup-not-open'],
@@ -26,6 +26,24 @@ export function notExecuted(problem: string, reason?: FailureReason): Failure {
 
 export function isShed(failure: Failure): boolean {
   return failure.code === 'OVERLOADED' && (failure.isShed ?? failure.problem.startsWith(NOT_EXECUTED));
+}
+
+/**
+ * The failure of an operation of several steps that stopped before its end. Its code is TIMEOUT, because clients of every
+ * release take that to mean "may be applied, and safe to retry". No timer has expired, but the protocol requires `timeoutMs`.
+ */
+export function unfinished(problem: string): Failure {
+  return { code: 'TIMEOUT', timeoutMs: 0, problem };
+}
+
+export function isUnfinished(failure: Failure): boolean {
+  return failure.code === 'TIMEOUT' && failure.problem !== undefined;
+}
+
+/** Replaces an error that would say that nothing was written, although earlier steps have deleted sessions. */
+export function partialDeletion(cause: RequestError, deleted: number): RequestError {
+  const problem = `the deletion failed partway (${cause.code}); sessions deleted so far: ${deleted}`;
+  return new RequestError(unfinished(problem), { cause });
 }
 
 export function isValueTooLarge(failure: Failure): boolean {

@@ -10,6 +10,7 @@ import {
   isRequestError,
   type ListFilter,
   mayBeApplied,
+  partialDeletion,
   RequestError,
 } from '@holdfast/protocol';
 import type { RequestOptions } from '../options.ts';
@@ -179,10 +180,8 @@ async function counted(step: Promise<Answers['delete']>): Promise<Answers['delet
 function failAfter(deleted: number): (error: unknown) => never {
   return (error) => {
     if (deleted === 0 || !isRequestError(error) || mayBeApplied(error.failure)) throw error;
-    const progress = `sessions deleted so far: ${deleted}`;
     if (error.failure.code === 'CONFLICT')
-      throw new RequestError({ ...error.failure, problem: `${error.message}; ${progress}` });
-    const problem = `the deletion failed partway (${error.code}); ${progress}`;
-    throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
+      throw new RequestError({ ...error.failure, problem: `${error.message}; sessions deleted so far: ${deleted}` });
+    throw partialDeletion(error, deleted);
   };
 }

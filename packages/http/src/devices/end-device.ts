@@ -8,8 +8,10 @@ import {
   loginKeyOf,
   loginStateOf,
   mayBeApplied,
+  partialDeletion,
   RequestError,
   transitionsPrefixOf,
+  unfinished,
 } from '@holdfast/protocol';
 import { type DeviceName, isNamed, recordsOf } from './device-records.ts';
 
@@ -39,7 +41,7 @@ export class DeviceEnding {
         deleted += count;
         if (isSettled && count >= ids.length) return deleted;
       }
-      throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem: 'the device kept changing its ID' });
+      throw new RequestError(unfinished('the device kept changing its ID'));
     });
   }
 
@@ -96,8 +98,7 @@ export class DeviceEnding {
       return await run();
     } catch (error) {
       if (this.#total === 0 || !isRequestError(error) || mayBeApplied(error.failure)) throw error;
-      const problem = `the deletion failed partway (${error.code}); sessions deleted so far: ${this.#total}`;
-      throw new RequestError({ code: 'TIMEOUT', timeoutMs: 0, problem }, { cause: error });
+      throw partialDeletion(error, this.#total);
     }
   }
 }

@@ -3,7 +3,7 @@
  * and must return nothing from which it could learn a session's ID.
  */
 import { Requester } from '@holdfast/frontend';
-import { type Failure, failureOf, RequestError } from '@holdfast/protocol';
+import { type Failure, failureOf, RequestError, unfinished } from '@holdfast/protocol';
 
 /** The name under which the audit log records a caller that has announced no tool. */
 const TOOL = 'devices';
@@ -62,7 +62,7 @@ function withoutIds(failure: Failure): Failure {
     case 'CLIENT_EXPIRED':
       return failure;
     case 'CONFLICT':
-      return { code: 'TIMEOUT', timeoutMs: 0, problem: "the user's sessions changed faster than they could be ended" };
+      return unfinished("the user's sessions changed faster than they could be ended");
     default:
       return { code: 'INTERNAL', problem: `the request failed with ${failure.code}; an operator's token shows why` };
   }

@@ -1,6 +1,6 @@
 /** MSET and DEL are split into several writes (steps) if they have too many keys for one atomic write. */
 
-import { checkCommand, IdMap, isRequestError, isShed, limits, storeCommand } from '@holdfast/protocol';
+import { checkCommand, IdMap, isRequestError, isShed, isUnfinished, limits, storeCommand } from '@holdfast/protocol';
 import { isResultDropped, PartlyDone } from '../execution/problems.ts';
 import { writeEffects } from '../execution/requests.ts';
 import { ok, type Reply } from '../protocol/reply.ts';
@@ -55,8 +55,7 @@ export function failAfter(keys: number): (error: unknown) => never {
   return (error) => {
     if (!isRequestError(error) || error.code === 'OUTCOME_UNKNOWN' || isResultDropped(error)) throw error;
     // `Requester.delete` splits a deletion of large values further, so even the first batch may be partly done.
-    if (error.failure.code === 'TIMEOUT' && error.failure.problem !== undefined)
-      throw new PartlyDone('ERR only some keys were processed: repeat the command');
+    if (isUnfinished(error.failure)) throw new PartlyDone('ERR only some keys were processed: repeat the command');
     if (keys === 0) throw error;
     throw new PartlyDone(`ERR only the first ${keys} keys were processed (${error.code}): repeat the command`);
   };

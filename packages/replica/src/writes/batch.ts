@@ -111,7 +111,7 @@ export function awaitedCommands(batch: Batch): readonly BatchCommand[] {
 
 /**
  * The failure of a write that its client abandoned. It avoids the codes of `lateFailure`, which make this node forward
- * requests to a peer.
+ * requests to a peer. After a proposal, it is a real timeout, but the client's, whose duration this node does not know.
  */
 function withdrawnFailure(batch: Batch): Failure {
   return batch.proposedAtMs === undefined
