@@ -16,6 +16,7 @@ export * from './collection.ts';
 export * from './errors.ts';
 export * from './execution.ts';
 export * from './failure-reasons.ts';
+export * from './fence-deletion.ts';
 export * from './frames/auth-code.ts';
 export * from './frames/batch.ts';
 export * from './frames/failure-codec.ts';

@@ -1,4 +1,11 @@
-import { encodeCommandBody, type Failure, isRequestError, type RequestOf, timeouts } from '@holdfast/protocol';
+import {
+  encodeCommandBody,
+  type Failure,
+  fenceDeletion,
+  isRequestError,
+  type RequestOf,
+  timeouts,
+} from '@holdfast/protocol';
 import type { Identity } from '../identity/identity.ts';
 import { OpenRequest } from '../requests/open-request.ts';
 import { failureBehindFence } from '../requests/outcome.ts';
@@ -12,9 +19,8 @@ export interface FencePorts {
   readonly fail: (deletion: OpenRequest, failure: Failure) => void;
 }
 
-/** Deletes the sessions of a random user. That changes nothing, and neither a token's scope nor a full disk refuses it. */
 export function emptyDeletion(environment: Environment): RequestOf<'delete-by-user'> {
-  return { type: 'delete-by-user', user: `fence:${Buffer.from(environment.randomBytes(16)).toString('hex')}` };
+  return fenceDeletion(Buffer.from(environment.randomBytes(16)).toString('hex'));
 }
 
 /**

@@ -2,7 +2,7 @@
  * The deletions that the audit log records: those by user, and all those of an operator's tool. An application's deletion
  * by ID is an ordinary logout. No record holds an ID or a prefix, because a prefix can be a whole ID.
  */
-import { type Answers, databaseOf, type ListFilter, prefixOf, type Request } from '@holdfast/protocol';
+import { type Answers, databaseOf, isFenceDeletion, type ListFilter, prefixOf, type Request } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
 
 export interface AuditedDeletion {
@@ -12,13 +12,10 @@ export interface AuditedDeletion {
   readonly db?: number;
 }
 
-/** The native client fences late writes with a deletion of such a random user. */
-const fenceUser = /^fence:[0-9a-f]{32}$/;
-
 export function auditedDeletionOf({ tool }: Principal, request: Request): AuditedDeletion | undefined {
   switch (request.type) {
     case 'delete-by-user':
-      return fenceUser.test(request.user) ? undefined : deletionByUser(request.user);
+      return isFenceDeletion(request) ? undefined : deletionByUser(request.user);
     case 'revoke-sessions':
       return deletionByUser(request.user, request.prefix);
     case 'revoke-keys':
