@@ -6,7 +6,6 @@ export { historyDocument, historySinceDocument } from './history-document.ts';
 export { membersDocument, readMembersDocument } from './members-document.ts';
 export * from './parse-units.ts';
 export { readJson } from './read-json.ts';
-export { type Databases, locate, Selection } from './selection.ts';
 export { asObject, checkShape, type JsonObject } from './shape.ts';
 export { guardShapes, readTransaction } from './txn-document.ts';
 export { decodeText } from './utf8-text.ts';

@@ -1,7 +1,8 @@
 /** Finds out why a deletion by conditions has deleted nothing. */
-import { locate, Selection } from '@holdfast/api-json';
+
 import { formatTime } from '@holdfast/base';
-import { DATABASES_MAX, isRequestError, type ListFilter, type ListItem } from '@holdfast/protocol';
+import { Selection } from '@holdfast/client/internal';
+import { DATABASES_MAX, isRequestError, type ListFilter, type ListItem, locate } from '@holdfast/protocol';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 import { definedOf } from './parse.ts';

@@ -1,14 +1,8 @@
 /** The options with which `list`, `count` and `delete` select sessions. */
-import {
-  type FilterTimes,
-  hasTimes,
-  inLogTime,
-  locate,
-  parseFilterTime,
-  Selection,
-  type TimeName,
-} from '@holdfast/api-json';
-import { DATABASES_MAX, isInOtherDatabase, type ListFilter } from '@holdfast/protocol';
+
+import { type FilterTimes, hasTimes, inLogTime, parseFilterTime, type TimeName } from '@holdfast/api-json';
+import { Selection } from '@holdfast/client/internal';
+import { DATABASES_MAX, isInOtherDatabase, type ListFilter, locate } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import type { ClusterOptions } from './command.ts';
 import type { Io, SessionClient } from './io.ts';

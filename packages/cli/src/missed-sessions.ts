@@ -1,6 +1,6 @@
 /** Finds the reasons why a user may still be logged in after a deletion by user. */
-import { locate, Selection } from '@holdfast/api-json';
-import { isRequestError, type ListItem, loginKeyOf } from '@holdfast/protocol';
+import { Selection } from '@holdfast/client/internal';
+import { isRequestError, type ListItem, locate, loginKeyOf } from '@holdfast/protocol';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 import { definedOf } from './parse.ts';

@@ -1,6 +1,13 @@
 /** Session IDs as users type and see them. An ID outside database 0 begins with a control character and its database. */
-import { locate } from '@holdfast/api-json';
-import { BYTES_SIGN, DATABASE_SIGN, DATABASES_MAX, databaseOf, isInOtherDatabase, prefixOf } from '@holdfast/protocol';
+import {
+  BYTES_SIGN,
+  DATABASE_SIGN,
+  DATABASES_MAX,
+  databaseOf,
+  isInOtherDatabase,
+  locate,
+  prefixOf,
+} from '@holdfast/protocol';
 import { Option } from 'commander';
 import { printable } from './format.ts';
 import { type Cell, text } from './output.ts';

@@ -1,4 +1,4 @@
-/** Client internals that nodes, the proxy and the simulator use. Not a public API. */
+/** Client internals that nodes, the proxy, the command line and the simulator use. Not a public API. */
 
 export { isOnLoopback, nodeAddresses } from './failover/node-addresses.ts';
 export { NodeList } from './failover/node-list.ts';
@@ -10,6 +10,7 @@ export {
   parseRequestId,
 } from './identity/identity.ts';
 export { Operations } from './operations/operations.ts';
+export { Selection } from './operations/selection.ts';
 export { nodeListOption, proxyOption, type RelayOptions, senderOption, toolOption } from './options.ts';
 export type { ResponseDecoder } from './requests/open-request.ts';
 export { GracefulAbort } from './requests/signal-watch.ts';

@@ -1,5 +1,5 @@
 /** `delete ID...`, or `delete` with the conditions of `count`: removes sessions. */
-import { Selection } from '@holdfast/api-json';
+import { Selection } from '@holdfast/client/internal';
 import { checkCommand, checkQuery, type ListFilter, limits, mistakenTime } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { audited, deletingCommand, type WriteOptions, warnAfterResult, withClient, writeOptions } from '../command.ts';

@@ -1,6 +1,7 @@
 /** The commands `list` and `count`. */
 
-import { itemDocument, locate, Selection, toJson } from '@holdfast/api-json';
+import { itemDocument, toJson } from '@holdfast/api-json';
+import { Selection } from '@holdfast/client/internal';
 import {
   ADDRESS_TAG,
   ADDRESS_TIME_TAG,
@@ -10,6 +11,7 @@ import {
   isUnusedTransition,
   type ListItem,
   limits,
+  locate,
   loginKeyOf,
   loginStateOf,
 } from '@holdfast/protocol';

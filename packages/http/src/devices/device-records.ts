@@ -1,7 +1,8 @@
 /** Reads a user's sessions as devices, and names them without their IDs. */
+
 import { createHash } from 'node:crypto';
-import { locate, type Selection } from '@holdfast/api-json';
 import type { RequestOptions } from '@holdfast/client';
+import type { Selection } from '@holdfast/client/internal';
 import type { Requester } from '@holdfast/frontend';
 import {
   decodeStored,
@@ -10,6 +11,7 @@ import {
   type ListItem,
   type LoginKey,
   type LoginState,
+  locate,
   loginKeyOf,
   loginStateOf,
   type SessionMetadata,

@@ -1,6 +1,8 @@
 /** The routes for a user's devices. They are all that a helpdesk may do with sessions, and the dashboard uses them for every role. */
-import { historyDocument, locate, Selection } from '@holdfast/api-json';
+
+import { historyDocument } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
+import { Selection } from '@holdfast/client/internal';
 import { outsideScope, type Requester } from '@holdfast/frontend';
 import {
   addressesIn,
@@ -8,6 +10,7 @@ import {
   checkQuery,
   deviceIn,
   invalid,
+  locate,
   narrowToScope,
   prefixOf,
   recordsPrefixOf,

@@ -1,6 +1,7 @@
 /** Ends one row of a user's devices, as the login packages do. */
-import type { Selection } from '@holdfast/api-json';
+
 import type { RequestOptions } from '@holdfast/client';
+import type { Selection } from '@holdfast/client/internal';
 import type { Requester } from '@holdfast/frontend';
 import {
   isRequestError,

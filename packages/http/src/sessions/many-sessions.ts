@@ -1,6 +1,7 @@
 /** API operations on several or all sessions. */
 
-import { type FilterTime, inLogTime, itemDocument, Selection, toJson, txnDocument } from '@holdfast/api-json';
+import { type FilterTime, inLogTime, itemDocument, toJson, txnDocument } from '@holdfast/api-json';
+import { Selection } from '@holdfast/client/internal';
 import type { Requester } from '@holdfast/frontend';
 import {
   checkQuery,

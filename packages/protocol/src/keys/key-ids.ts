@@ -28,6 +28,12 @@ export function databaseOf(id: string): number {
   return database > 0 && database < DATABASES_MAX && id.startsWith(prefixOf(database)) ? database : Number.NaN;
 }
 
+/** Splits an ID into its database and its key. The database is null for the internal records of an import. */
+export function locate(id: string): { readonly db: number | null; readonly key: string } {
+  const db = databaseOf(id);
+  return Number.isNaN(db) ? { db: null, key: id } : { db, key: id.slice(prefixOf(db).length) };
+}
+
 /** The key of an id; undefined when it belongs to another database. */
 export function keyOf(database: number, id: string): Buffer | undefined {
   const prefix = prefixOf(database);

@@ -1,7 +1,7 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import { type Answers, type ListFilter, type Request, RequestError } from '@holdfast/protocol';
-import { Selection } from '../src/selection.ts';
+import { Selection } from '../src/operations/selection.ts';
 
 describe('a selection of a key prefix in all databases', () => {
   const ids = ['s:1', 's:2', 's:3', 'other', '\u00105:s:4', '\u00105:s:5', '\u001015:s:6'];

@@ -6,13 +6,13 @@
 import {
   type Answers,
   DATABASES_MAX,
-  databaseOf,
   invalid,
   isInOtherDatabase,
   isRequestError,
   type ListFilter,
   type ListItem,
   limits,
+  locate,
   mayBeApplied,
   type Operation,
   partialDeletion,
@@ -21,7 +21,7 @@ import {
 } from '@holdfast/protocol';
 
 /** A database's number, or `all`. Without one, a prefix is matched against whole IDs. */
-export type Databases = number | 'all' | undefined;
+type Databases = number | 'all' | undefined;
 
 interface CallOptions {
   readonly timeoutMs?: number | undefined;
@@ -53,12 +53,6 @@ interface PageRequest {
 /** The size of the pages that are filtered here, because few of their items may remain. */
 const FILTERED_PAGE_ITEMS = 1_000;
 const everyDatabase = Array.from({ length: DATABASES_MAX }, (_, db) => db);
-
-/** Splits an ID into its database and its key. The database is null for the internal records of an import. */
-export function locate(id: string): { readonly db: number | null; readonly key: string } {
-  const db = databaseOf(id);
-  return Number.isNaN(db) ? { db: null, key: id } : { db, key: id.slice(prefixOf(db).length) };
-}
 
 export class Selection {
   readonly #client: SelectionClient;
