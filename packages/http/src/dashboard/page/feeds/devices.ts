@@ -1,4 +1,5 @@
 /** A user's devices and history. Every role reads them by these routes, and no read counts as an access. */
+import type { LoginKey, LoginState } from '@holdfast/protocol/login-records';
 import { call } from './sessions.ts';
 
 /** The search for a user, within one database, one application's login records or one prefix if these are set. */
@@ -14,8 +15,8 @@ export interface Device {
   readonly name: string;
   /** A helpdesk gets none. */
   readonly id?: string;
-  readonly kind: 'device' | 'impersonation' | 'transition' | 'session';
-  readonly state: 'pending' | 'machine' | null;
+  readonly kind: LoginKey['kind'] | 'session';
+  readonly state: LoginState | null;
   readonly count: number;
   readonly device: string | null;
   readonly db: number;
