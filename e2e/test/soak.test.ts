@@ -3,9 +3,9 @@ import { skip } from '../../test-kit/src/skip.ts';
 import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { Program } from '../src/program.ts';
 import { growthOf } from '../src/soak/growth.ts';
-import { type Collection, leaking, liveGrowthOf, liveMemoryOf, withProbe } from '../src/soak/live-memory.ts';
+import { type Collection, liveMemoryOf, withProbe } from '../src/soak/live-memory.ts';
 import type { Sample } from '../src/soak/samples.ts';
-import { slopesOf } from '../src/soak/slopes.ts';
+import { type PlantedLeaks, problemsOf, trendsOf } from '../src/soak/trends.ts';
 
 const MEBIBYTE = 1_048_576;
 const noCounts = { requests: 0, failures: 0, logouts: 0, records: 0, connections: 0, jobs: 0, deletions: 0 };
@@ -33,11 +33,8 @@ function grown(samples: readonly Sample[], tombstoneBytes = 0): string[] {
 
 describe('the verdict of the soak test', () => {
   it('names the process and the metric that leak', () => {
-    const leaking = hourOf((minute) => ({
-      memoryBytes: { n1: (200 + minute) * MEBIBYTE, proxy: 80 * MEBIBYTE },
-      descriptors: { n1: 50, proxy: 40 + Math.floor(minute / 5) },
-    }));
-    assert.deepEqual(grown(leaking), ['n1 memory', 'proxy descriptors']);
+    const leaking = hourOf((minute) => ({ descriptors: { n1: 50, proxy: 40 + Math.floor(minute / 5) } }));
+    assert.deepEqual(grown(leaking), ['proxy descriptors']);
   });
 
   it('compares the last ten minutes with minutes 20 to 30, and no others', () => {
@@ -58,12 +55,6 @@ describe('the verdict of the soak test', () => {
     assert.deepEqual([120, 130].map(withPeak), [[], ['n1 peak']]);
   });
 
-  it("bounds the proxy's resident memory, with a margin for its young generation", () => {
-    const withPeak = (size: number): string[] =>
-      grown(hourOf((minute) => ({ memoryBytes: { proxy: (minute === 55 ? size : 80) * MEBIBYTE } })));
-    assert.deepEqual([110, 115].map(withPeak), [[], ['proxy memory']]);
-  });
-
   it('excuses only the disk space that tombstones, log and backups take', () => {
     const samples = hourOf((minute) => ({
       stateBytes: { n1: (100 + minute) * MEBIBYTE },
@@ -76,61 +67,96 @@ describe('the verdict of the soak test', () => {
   });
 });
 
-describe('the slopes of the soak test', () => {
-  it('are in MiB per hour, and ignore the first half', () => {
+describe('the trend of memory in the soak test', () => {
+  type Mebibytes = (minute: number) => number;
+  const level: Mebibytes = () => 100;
+  const perHour =
+    (growth: number): Mebibytes =>
+    (minute) =>
+      100 + (growth * minute) / 60;
+
+  interface Run {
+    readonly heap?: Mebibytes;
+    readonly native?: Mebibytes;
+    readonly resident?: Mebibytes;
+    readonly tombstoneBytes?: number;
+    readonly planted?: PlantedLeaks;
+  }
+
+  /** An hour of one node, with a MiB of deletions, and a new leader every three minutes. */
+  function problemsIn({ heap = level, native = level, resident = level, tombstoneBytes = 0, planted }: Run): string[] {
+    const deletionsAt = (minute: number): number => (minute * MEBIBYTE) / 60;
     const samples = hourOf((minute) => ({
-      memoryBytes: { n1: Math.min(200, 10 * minute) * MEBIBYTE, proxy: (80 + minute / 2) * MEBIBYTE },
-      stateBytes: { n1: (100 + 3 * minute) * MEBIBYTE },
-      counts: { ...noCounts, deletions: (minute * MEBIBYTE) / 64 },
+      memoryBytes: { n1: resident(minute) * MEBIBYTE },
+      counts: { ...noCounts, deletions: deletionsAt(minute) },
     }));
-    const collections = [10, 40, 50].map((minute): Collection => {
-      const heapBytes = (minute / 10) * MEBIBYTE;
-      const n1 = { heapBytes, bufferBytes: 0, allocatedBytes: minute ** 2 * MEBIBYTE, residentBytes: 0 };
-      return { atMs: minute * 60_000, deletions: 0, memory: { n1 } };
+    const collections = Array.from({ length: 20 }, (_, turn): Collection => {
+      const minute = 3 * turn;
+      const n1 = { heapBytes: heap(minute) * MEBIBYTE, bufferBytes: 0, allocatedBytes: native(minute) * MEBIBYTE };
+      return { atMs: minute * 60_000, leader: `n${(turn % 3) + 1}`, deletions: deletionsAt(minute), memory: { n1 } };
     });
-    assert.deepEqual(slopesOf(samples, collections, 64).slice(1), [
-      ['resident memory', '0.0', '30.0'],
-      ['heap after a collection', '6.0', ''],
-      ['memory after a collection', '5406.0', ''],
-      ['disk without the log', '180.0', ''],
-      ['disk without the log and tombstones', '120.0', ''],
-      ['write-ahead log', '0.0', ''],
+    return problemsOf(trendsOf(samples, collections, tombstoneBytes), planted);
+  }
+
+  it('has a limit for each kind of memory', () => {
+    assert.deepEqual(problemsIn({ heap: perHour(1.9), native: perHour(15), resident: perHour(39) }), []);
+    assert.deepEqual(problemsIn({ heap: perHour(2.1), native: perHour(17), resident: perHour(41) }), [
+      'the heap of n1 grows by 2.1 MiB per hour',
+      'the native memory of n1 grows by 17.0 MiB per hour',
+      'the resident memory of n1 grows by 41.0 MiB per hour',
     ]);
+  });
+
+  it('ignores the first half, in which the caches fill', () => {
+    const filling: Mebibytes = (minute) => Math.min(200, 7 * minute);
+    assert.deepEqual(problemsIn({ heap: filling, native: filling, resident: filling }), []);
+  });
+
+  it('is not moved by a backup in the last minutes, and finds a leak below such peaks', () => {
+    const withPeak =
+      (from: number, base: Mebibytes): Mebibytes =>
+      (minute) =>
+        base(minute) + (minute >= from && minute < from + 5 ? 70 : 0);
+    assert.deepEqual(problemsIn({ resident: withPeak(55, level) }), []);
+    assert.deepEqual(problemsIn({ resident: withPeak(30, perHour(60)) }), [
+      'the resident memory of n1 grows by 60.0 MiB per hour',
+    ]);
+  });
+
+  it('compares only collections under the same leader', () => {
+    const byLeader: Mebibytes = (minute) => 40 + 5 * ((minute / 3 + 2) % 3);
+    assert.deepEqual(problemsIn({ heap: byLeader }), []);
+  });
+
+  it('excuses the memory of tombstones', () => {
+    assert.deepEqual(problemsIn({ heap: perHour(4), tombstoneBytes: 3 }), []);
+    assert.deepEqual(problemsIn({ heap: perHour(4), tombstoneBytes: 1 }), ['the heap of n1 grows by 3.0 MiB per hour']);
+  });
+
+  it('requires a planted leak to be found, and no other', () => {
+    const planted: PlantedLeaks = { n1: 'native memory' };
+    assert.deepEqual(problemsIn({ native: perHour(50), resident: perHour(50), planted }), []);
+    assert.deepEqual(problemsIn({ heap: perHour(5), planted }), [
+      'the heap of n1 grows by 5.0 MiB per hour',
+      'the leak in the native memory of n1 was not found',
+    ]);
+  });
+
+  it('does not pass without enough collections', () => {
+    assert.deepEqual(
+      problemsOf(
+        trendsOf(
+          hourOf(() => ({})),
+          [],
+          0,
+        ),
+      ),
+      ['the run is too short to show a trend of memory'],
+    );
   });
 });
 
 describe('memory after a collection in the soak test', () => {
-  it('is compared between the end of the warm-up and the end of the run', () => {
-    const at = (minute: number): Collection => {
-      const bufferBytes = minute * MEBIBYTE;
-      const n1 = { heapBytes: MEBIBYTE, bufferBytes, allocatedBytes: 3 * bufferBytes, residentBytes: 200 * MEBIBYTE };
-      return { atMs: minute * 60_000, deletions: minute * 1_024, memory: { n1 } };
-    };
-    assert.deepEqual(liveGrowthOf([10, 20, 30, 50].map(at), 20 * 60_000, 1_024).slice(1), [
-      ['n1', '1.0 → 1.0', '20.0 → 50.0', '40.0 → 100.0', '200.0 → 200.0', '30.0'],
-    ]);
-    assert.deepEqual(liveGrowthOf([10, 20].map(at), 20 * 60_000, 1_024), []);
-  });
-
-  it('names a process that keeps more than its tombstones explain', () => {
-    const at = (minute: number): Collection => {
-      const memory = { heapBytes: 0, bufferBytes: 0, allocatedBytes: (100 + minute) * MEBIBYTE, residentBytes: 0 };
-      return { atMs: minute * 60_000, deletions: minute * 1_024, memory: { n1: memory, proxy: memory } };
-    };
-    assert.deepEqual(leaking([10, 20, 50].map(at), 20 * 60_000, 1_024), ['proxy']);
-    assert.deepEqual(leaking([10, 20, 50].map(at), 20 * 60_000, 512), ['n1', 'proxy']);
-    assert.deepEqual(leaking([10, 20, 30].map(at), 20 * 60_000, 0), []);
-  });
-
-  it('names a process whose heap is not level, however much native memory it has', () => {
-    const at = (minute: number): Collection => {
-      const level = { heapBytes: 20 * MEBIBYTE, bufferBytes: 0, allocatedBytes: 200 * MEBIBYTE, residentBytes: 0 };
-      const growing = { ...level, heapBytes: (20 + minute / 20) * MEBIBYTE };
-      return { atMs: minute * 60_000, deletions: 0, memory: { n1: level, n2: growing } };
-    };
-    assert.deepEqual(leaking([20, 50].map(at), 20 * 60_000, 0), ['n2']);
-  });
-
   it('counts what a worker thread keeps, and not its garbage or the unused part of a reserved block', async function () {
     this.timeout(60_000);
     if (process.platform !== 'linux') skip(this, "requires Linux's /proc");

@@ -1,13 +1,11 @@
-/** Compares the end of a soak test with its middle, and chooses what to plot. */
-import { YOUNG_GENERATION_MB } from '../../../packages/cli/src/garbage-collector.ts';
+/** Compares the disk and descriptors at the end of a soak test with its middle, and chooses what to plot. */
 import type { Chart } from './plot.ts';
 import type { Sample } from './samples.ts';
 
 const MEBIBYTE = 1_048_576;
-export const GROWTH_MAX = 1.1;
+const GROWTH_MAX = 1.1;
 /** A compaction briefly keeps two copies of what it merges, and the samples catch more or less of that. */
 const DISK_PEAK_GROWTH_MAX = 1.25;
-const MEMORY = 'memory, MiB';
 const DISK = 'disk without tombstones, log and backups, MiB';
 
 /** As fractions of the run. In an hour, these are the minutes 20 to 30, and the last ten. */
@@ -38,7 +36,6 @@ function inMebibytes(bytes: Readonly<Record<string, number>>, less = 0): Record<
 /** The metrics that must not grow. @param tombstoneBytes what each deletion adds to a node's disk */
 function steadyMetrics(tombstoneBytes: number): Record<string, Reading> {
   return {
-    [MEMORY]: ({ memoryBytes }) => inMebibytes(memoryBytes),
     descriptors: ({ descriptors }) => descriptors,
     [DISK]: ({ stateBytes, counts }) => inMebibytes(stateBytes, counts.deletions * tombstoneBytes),
   };
@@ -57,14 +54,13 @@ export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Gr
   return Object.entries(steadyMetrics(tombstoneBytes)).flatMap(([metric, read]) => {
     const atEnd = linesOf(samplesIn(samples, periods.end), read);
     return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).flatMap(([name, values]) => {
-      const compare = (title: string, levelOf: typeof Math.max, factor: number, margin = 0): Growth => {
+      const compare = (title: string, levelOf: typeof Math.max, factor: number): Growth => {
         const [middle, end] = [levelOf(...values), levelOf(...(atEnd[name] ?? [Number.NaN]))];
-        return { metric: title, name, middle, end, isSteady: end <= factor * middle + margin };
+        return { metric: title, name, middle, end, isSteady: end <= factor * middle };
       };
       if (metric === DISK)
         return [compare(DISK, Math.min, GROWTH_MAX), compare(`peak of the ${DISK}`, Math.max, DISK_PEAK_GROWTH_MAX)];
-      // V8 resizes the young generation at any time, and it is a large part of a proxy's memory.
-      return compare(metric, Math.max, GROWTH_MAX, metric === MEMORY && name === 'proxy' ? YOUNG_GENERATION_MB : 0);
+      return compare(metric, Math.max, GROWTH_MAX);
     });
   });
 }
@@ -72,6 +68,7 @@ export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Gr
 export function chartsOf(samples: readonly Sample[], tombstoneBytes: number): Chart[] {
   const metrics: Record<string, (sample: Sample) => Readonly<Record<string, number | null>>> = {
     'p99 latency, ms': ({ p99Ms }) => p99Ms,
+    'resident memory, MiB': ({ memoryBytes }) => inMebibytes(memoryBytes),
     ...steadyMetrics(tombstoneBytes),
     'tombstones on disk, MiB': ({ counts }) => inMebibytes({ 'each node': counts.deletions * tombstoneBytes }),
     'write-ahead log, MiB': ({ logBytes }) => inMebibytes(logBytes),

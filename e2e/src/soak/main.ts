@@ -9,16 +9,16 @@ import { succeed } from '../cluster-process.ts';
 import { settled } from '../failure-detection/settled.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { isSmoke, requires } from '../stress-tests/criteria.ts';
-import { integerOptions } from '../stress-tests/options.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { mebibytes, print } from '../stress-tests/output.ts';
 import { chartsOf, growthOf, periods, samplesIn } from './growth.ts';
 import { installBullMq } from './job-queue.ts';
-import { type Collection, type LiveMemory, leaking, liveGrowthOf, liveMemoryOf } from './live-memory.ts';
+import { type Collection, type LiveMemory, liveMemoryOf } from './live-memory.ts';
 import { plot } from './plot.ts';
 import { chainsBelow, manual, otherTombstonesMax, tombstonesOf } from './retained.ts';
 import { type Sample, takeSamples } from './samples.ts';
 import { BACKUPS_KEPT, type Site, type SiteOptions, skippedWrites, withSite } from './site.ts';
-import { slopesOf } from './slopes.ts';
+import { type PlantedLeaks, problemsOf, tableOf, trendsOf } from './trends.ts';
 
 const HOUR_MS = 3_600_000;
 /**
@@ -31,7 +31,7 @@ const UNSET = Number.MAX_SAFE_INTEGER;
 
 const options = integerOptions(
   {
-    minutes: 60,
+    minutes: 90,
     seconds: UNSET,
     rate: UNSET,
     sessions: UNSET,
@@ -40,13 +40,19 @@ const options = integerOptions(
     'snapshot-every': UNSET,
     'election-ms': 500,
   },
-  ['out'],
+  ['out', 'plant'],
 );
 const durationMs = 1_000 * (options.seconds === UNSET ? 60 * options.minutes : options.seconds);
 const results = resolve(
   process.env.INIT_CWD ?? '.',
   options.out ?? fileURLToPath(new URL('../../../bench/results', import.meta.url)),
 );
+const plantable: Record<string, PlantedLeaks> = {
+  heap: { n1: 'heap' },
+  native: { n2: 'native memory' },
+  resident: { n3: 'resident memory' },
+};
+const planted = options.plant === undefined ? [] : chosen('plant', options.plant, plantable);
 
 /** A shorter run has the events of an hour closer together. Retention is never shortened. */
 function scaled(inAnHourMs: number, leastMs: number): number {
@@ -71,6 +77,7 @@ const siteOptions: SiteOptions = {
   backupEveryMs: scaled(120_000 / options.churn, 2_000),
   cleanupIntervalMs: scaled(10_000, 500),
   electionTimeoutMs: options['election-ms'],
+  leaks: Object.assign({}, ...planted.map(([, leak]) => leak)),
 };
 
 /** On a cluster of its own, because a leak could hide below the memory that full load leaves allocated. */
@@ -91,7 +98,12 @@ async function halfOfCapacity(): Promise<number> {
  * finds what the heap retains, but its verdict does not count.
  * @param number counts the collections of a run from 1
  */
-function collect({ cluster, proxyPid, traffic }: Site, number: number, atMs: number): Promise<Collection> {
+function collect(
+  { cluster, proxyPid, traffic }: Site,
+  number: number,
+  atMs: number,
+  leader: string,
+): Promise<Collection> {
   return traffic.paused(async () => {
     const memory: Record<string, LiveMemory> = {};
     for (const { name, pid = 0 } of [...cluster.nodes, { name: 'proxy', pid: proxyPid }]) {
@@ -99,13 +111,13 @@ function collect({ cluster, proxyPid, traffic }: Site, number: number, atMs: num
       const snapshotPath = isSaved ? join(results, `soak-${name}-${number}.heapsnapshot`) : '';
       memory[name] = await liveMemoryOf(pid, cluster.directory, snapshotPath);
     }
-    return { atMs, deletions: traffic.counts.deletions, memory };
+    return { atMs, leader, deletions: traffic.counts.deletions, memory };
   });
 }
 
 /**
  * Transfers leadership in turn. A kill would reset the memory that is being watched.
- * @returns the number of changes, and the memory at the end of each turn of the first node
+ * @returns the number of changes, and the memory at the end of each turn
  */
 async function changeLeaders(site: Site): Promise<{ leaderChanges: number; collections: Collection[] }> {
   const { cluster, traffic } = site;
@@ -116,8 +128,7 @@ async function changeLeaders(site: Site): Promise<{ leaderChanges: number; colle
     await sleep(Math.max(0, startMs + dueMs - performance.now()));
     if (changes > 0 && performance.now() > startMs + durationMs) break;
     const { leader } = await settled(cluster);
-    if (leader === cluster.nodes[0])
-      collections.push(await collect(site, collections.length + 1, performance.now() - startMs));
+    collections.push(await collect(site, collections.length + 1, performance.now() - startMs, leader.name));
     await using admin = new Client({ nodes: [leader.address], timeoutMs: 120_000 });
     // Node IDs count from 1.
     const to = ((cluster.nodes.indexOf(leader) + 1) % cluster.nodes.length) + 1;
@@ -192,10 +203,8 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   ]);
   print(`${markdownTable([['figure', 'process', 'middle', 'end', 'growth'], ...rows], 2)}\n`);
 
-  const warmUpMs = periods.middle[0] * durationMs;
-  const live = liveGrowthOf(collections, warmUpMs, manual.tombstoneMemoryBytes);
-  print(live.length > 0 ? `${markdownTable(live, 1)}\n` : 'the run is too short to compare two collections\n');
-  print(`${markdownTable(slopesOf(samples, collections, tombstoneBytes), 1)}\n`);
+  const trends = trendsOf(samples, collections, manual.tombstoneMemoryBytes);
+  print(`${markdownTable(tableOf(trends), 1)}\n`);
 
   const logBytes = Math.max(...samples.flatMap((sample) => Object.values(sample.logBytes)));
   const chains = await chainsBelow(backupDirectory);
@@ -247,10 +256,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
       isSteady || isSmoke,
       `${name} grew too much in ${metric}`,
     ]),
-    ...leaking(collections, warmUpMs, manual.tombstoneMemoryBytes).map((name): [boolean, string] => [
-      isSmoke,
-      `${name} holds over 1 MiB more heap, or 10% more memory, after a collection`,
-    ]),
+    ...problemsOf(trends, siteOptions.leaks).map((problem): [boolean, string] => [isSmoke, problem]),
   ];
   return criteria.filter(([isMet]) => !isMet).map(([, otherwise]) => otherwise);
 }

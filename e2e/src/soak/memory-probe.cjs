@@ -1,11 +1,11 @@
 // Preloaded into the nodes and the proxy of a soak test. Each thread listens on a Unix socket, collects its garbage on
 // request, and reports what is left. The request is the path for a heap snapshot, or empty. See `live-memory.ts`.
-const { createRequire } = require('node:module');
 const { createServer } = require('node:net');
 const { join } = require('node:path');
 const { text } = require('node:stream/consumers');
 const { getHeapSpaceStatistics, getHeapStatistics, writeHeapSnapshot } = require('node:v8');
 const { isMainThread, threadId } = require('node:worker_threads');
+const { loadLibc } = require('./libc.cjs');
 
 /** @type {(() => Record<string, number>) | undefined} */
 let mallinfo;
@@ -13,12 +13,10 @@ let mallinfo;
 /** @returns {number} what the whole process has taken from glibc's allocator and not freed */
 function allocatedBytes() {
   if (mallinfo === undefined) {
-    const koffi = createRequire(join(__dirname, '../../../packages/node/package.json'))(
-      `@koromix/koffi-linux-${process.arch}`,
-    );
+    const { koffi, libc } = loadLibc();
     const fields = 'arena ordblks smblks hblks hblkhd usmblks fsmblks uordblks fordblks keepcost'.split(' ');
     const result = koffi.struct(Object.fromEntries(fields.map((name) => [name, 'size_t'])));
-    mallinfo = koffi.load('libc.so.6').func('mallinfo2', result, []);
+    mallinfo = libc.func('mallinfo2', result, []);
   }
   const { uordblks, hblkhd } = mallinfo();
   return uordblks + hblkhd;

@@ -13,6 +13,7 @@ import { streamLogouts } from './event-streams.ts';
 import { withProbe } from './live-memory.ts';
 import type { Watched } from './samples.ts';
 import { LOGIN_PREFIX, Traffic, type TrafficOptions, VISIT_PREFIX } from './traffic.ts';
+import type { PlantedLeaks } from './trends.ts';
 
 export const BACKUPS_KEPT = 3;
 
@@ -24,6 +25,7 @@ export interface SiteOptions extends Pick<TrafficOptions, 'sessions' | 'visitTtl
   readonly backupEveryMs: number;
   readonly cleanupIntervalMs: number;
   readonly electionTimeoutMs: number;
+  readonly leaks: PlantedLeaks;
 }
 
 export interface Site extends Watched {
@@ -63,12 +65,14 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
     ...['--backup-keep', `${BACKUPS_KEPT}`, '--election-timeout', `${options.electionTimeoutMs}ms`],
     ...['--history-size', options.historySize],
   ];
-  const through = withProbe(cluster.directory);
-  while (cluster.nodes.length < 3) await cluster.add([...flags, '--http', `127.0.0.1:${await freePort()}`], through);
+  while (cluster.nodes.length < 3) {
+    const through = withProbe(cluster.directory, options.leaks[`n${cluster.nodes.length + 1}`]);
+    await cluster.add([...flags, '--http', `127.0.0.1:${await freePort()}`], through);
+  }
   await settled(cluster);
   await setPolicies(cluster);
   const token = (await cluster.run('token', 'create', 'web', '--role', 'app')).trim();
-  await using proxy = await ProxyProcess.start(cluster.addresses, [], through);
+  await using proxy = await ProxyProcess.start(cluster.addresses, [], withProbe(cluster.directory));
   await using traffic = new Traffic({ ...options, nodes: cluster.addresses, proxyPort: proxy.port, token });
   const logs = (): string =>
     [...cluster.nodes, { name: 'proxy', stderr: proxy.stderr }]
