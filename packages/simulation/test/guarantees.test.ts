@@ -31,7 +31,7 @@ const sectionIn = (text: string, heading: string): string =>
   text.split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
 const sectionOf = (page: string, heading: string): string => sectionIn(pages.get(page) ?? '', heading);
 
-const table = sectionIn(readFileSync(new URL('../README.md', import.meta.url), 'utf8'), 'Guarantees and their checks');
+const table = readFileSync(new URL('../guarantees.md', import.meta.url), 'utf8');
 const rows = captures(table, /^\| (\[.*) \|$/gm).map((line) => {
   const [guarantee = '', operations = '', routes = '', clients = '', checks = ''] = line.split(/ +\| /);
   return {
@@ -43,7 +43,7 @@ const rows = captures(table, /^\| (\[.*) \|$/gm).map((line) => {
   };
 });
 
-describe('the table of guarantees in the README', () => {
+describe('the table of guarantees', () => {
   it('has a row for each section on guarantees in the manual', () => {
     const concepts = captures(sectionOf('concepts.md', 'Guarantees'), /^### (.+)/gm);
     assert.ok(concepts.includes('Durability'));
