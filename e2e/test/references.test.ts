@@ -33,16 +33,26 @@ describe('the generated references', () => {
       if (flag === '--version') continue;
       const own = sectionOf(page, command);
       const groups = Array.from(own.matchAll(/\[([\w ]+)\]\(#/g), ([, heading = '']) => sectionOf(page, heading));
+      const common = sectionOf(page, 'Common flags');
+      if (!common.includes(`\`${command}\``)) groups.push(common);
       const section = [own, ...groups].join('');
       assert.match(section, new RegExp(`\`(-\\w, )?${flag}[\`, ]`), line);
     }
+  });
+
+  it('describe each shared flag exactly once', () => {
+    const page = read('flags.md');
+    const described = Array.from(sectionOf(page, 'Shared flags').matchAll(/^- `(--[\w-]+)/gm), ([, flag]) => flag);
+    const linked = new Set(Array.from(page.matchAll(/\[`(--[\w-]+)`\]\(#shared-flags\)/g), ([, flag]) => flag));
+    assert.deepEqual(described.sort(), [...linked].sort());
   });
 
   it('list every promised metric with its type, under the process that serves it', () => {
     const page = read('metrics.md');
     for (const [line, server, name, type] of promised(/^metric (\w+) (\w+) (\w+)$/gm)) {
       const text = sectionOf(page, server === 'node' ? 'Nodes' : 'Proxies') + sectionOf(page, 'Nodes and proxies');
-      assert.ok(text.includes(`- \`${name}\` (${type}`), line);
+      const item = new RegExp(`^- \`${name}\`(?: \\((\\w+))?`, 'm').exec(text) ?? assert.fail(line);
+      assert.equal(item[1] ?? 'gauge', type, line);
     }
   });
 });

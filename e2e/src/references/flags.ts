@@ -12,6 +12,17 @@ interface Group {
   readonly items: readonly string[];
 }
 
+/** A command or subcommand, with its groups and the flags that belong to none of them. */
+interface Entry {
+  readonly path: string;
+  readonly command: Command;
+  readonly groups: readonly Group[];
+  readonly options: readonly string[];
+}
+
+/** Most commands have this group, so the page names the exceptions instead of linking to it. */
+const commonHeading = 'Common flags';
+
 export async function flagsPage(): Promise<string> {
   const commands = new Map<string, Command>();
   for (const { name, load } of commandTable) commands.set(name, await load(new FakeIo()));
@@ -23,16 +34,24 @@ export async function flagsPage(): Promise<string> {
       .filter((item) => !common.includes(item));
   const write = sharedBy('store', 'touch');
   const groups: Group[] = [
-    { heading: 'Common flags', items: common },
-    { heading: 'Write flags', items: write },
+    { heading: commonHeading, items: common },
     { heading: 'Conditions', items: sharedBy('delete', 'list', 'count') },
     { heading: 'Server flags', items: sharedBy('start', 'proxy') },
     { heading: 'Limit flags', items: sharedBy('store', 'set-user').filter((item) => !write.includes(item)) },
     { heading: 'Migration flags', items: sharedBy('import', 'export') },
   ];
+  const entries = [...commands].flatMap(([name, command]) => entriesOf(name, command, groups));
+  const shared = repeatedItems(entries.flatMap(({ options }) => options));
+  const exceptions = entries
+    .filter((entry) => entry.command.commands.length === 0 && !entry.groups.some(isCommon))
+    .map(({ path }) => `\`${path}\``);
+  const scope = `Every command takes these flags, except ${exceptions.slice(0, -1).join(', ')} and ${exceptions.at(-1)}.`;
   const sections = [
-    ...groups.map(({ heading, items }) => `## ${heading}\n\n${items.join('\n')}`),
-    ...[...commands].flatMap(([name, command]) => sectionsOf(name, command, groups)),
+    ...groups.map(
+      (group) => `## ${group.heading}\n\n${isCommon(group) ? `${scope}\n\n` : ''}${group.items.join('\n')}`,
+    ),
+    `## Shared flags\n\n${shared.join('\n')}`,
+    ...entries.map((entry) => sectionOf(entry, shared)),
   ];
   return `# Commands and flags
 
@@ -44,16 +63,36 @@ ${sections.join('\n\n')}
 `;
 }
 
-/** Returns the section of the command, followed by those of its subcommands. */
-function sectionsOf(path: string, command: Command, groups: readonly Group[]): string[] {
+/** Returns the entry of the command, followed by those of its subcommands. */
+function entriesOf(path: string, command: Command, allGroups: readonly Group[]): Entry[] {
+  const allOptions = optionItems(command);
+  const groups = allGroups.filter(({ items }) => items.every((item) => allOptions.includes(item)));
+  const options = allOptions.filter((item) => !groups.some((group) => group.items.includes(item)));
+  return [
+    { path, command, groups, options },
+    ...command.commands.flatMap((subcommand) => entriesOf(`${path} ${subcommand.name()}`, subcommand, allGroups)),
+  ];
+}
+
+/** Returns the items that occur more than once, sorted. A flag with several such texts gets only its most frequent one. */
+function repeatedItems(items: readonly string[]): string[] {
+  const count = (item: string): number => items.filter((other) => other === item).length;
+  const repeated = items.filter((item) => count(item) > 1).sort((a, b) => count(a) - count(b));
+  return [...new Map(repeated.map((item) => [flagOf(item), item])).values()].sort();
+}
+
+function sectionOf({ path, command, groups, options }: Entry, shared: readonly string[]): string {
   const help = command.createHelp();
-  const options = optionItems(command);
-  const own = groups.filter(({ items }) => items.every((item) => options.includes(item)));
   const items = [
     ...help.visibleArguments(command).map((argument) => itemOf(usageOf(argument), help.argumentDescription(argument))),
-    ...options.filter((item) => !own.some((group) => group.items.includes(item))),
+    ...options.filter((item) => !shared.includes(item)),
   ];
-  const links = own.map(({ heading }) => `[${heading}](#${heading.toLowerCase().replace(' ', '-')})`);
+  const links = [
+    ...groups
+      .filter((group) => !isCommon(group))
+      .map(({ heading }) => `[${heading}](#${heading.toLowerCase().replace(' ', '-')})`),
+    ...options.filter((item) => shared.includes(item)).map((item) => `[\`${flagOf(item)}\`](#shared-flags)`),
+  ];
   if (links.length > 0) items.push(`- ${links.join(', ')}`);
   const [prose = '', indented] = command.description().split(/\n\n( {2}.*)/s);
   const paragraphs = [
@@ -62,10 +101,15 @@ function sectionsOf(path: string, command: Command, groups: readonly Group[]): s
     indented === undefined ? '' : `\`\`\`text\n${indented.replace(/^ {2}/gm, '')}\n\`\`\``,
     items.join('\n'),
   ];
-  return [
-    paragraphs.filter((text) => text !== '').join('\n\n'),
-    ...command.commands.flatMap((subcommand) => sectionsOf(`${path} ${subcommand.name()}`, subcommand, groups)),
-  ];
+  return paragraphs.filter((text) => text !== '').join('\n\n');
+}
+
+function isCommon({ heading }: Group): boolean {
+  return heading === commonHeading;
+}
+
+function flagOf(item: string): string {
+  return /--[\w-]+/.exec(item)?.[0] ?? item;
 }
 
 function usageOf(argument: Command['registeredArguments'][number]): string {

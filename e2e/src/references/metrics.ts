@@ -12,8 +12,8 @@ export function metricsPage(): string {
 
 ${generatedNotice}
 
-Nodes and proxies serve these metrics at \`GET /metrics\`. A metric has no samples while its value is unknown. Its type and labels are in
-parentheses. [Monitoring](../operating/monitoring.md) shows how to scrape them.
+Nodes and proxies [serve](../operating/monitoring.md) these metrics at \`GET /metrics\`. A metric has no samples while its value is unknown. Its labels are in
+parentheses, after its type unless it is a gauge.
 
 ## Nodes
 
@@ -37,7 +37,8 @@ function metricsList(metrics: readonly Metric[]): string {
   const items = metrics.map(({ name, type, help }) => {
     const matches = promises.matchAll(new RegExp(`^metric \\w+ ${name} label (\\w+)$`, 'gm'));
     const labels = new Set(Array.from(matches, ([, label]) => `\`${label}\``));
-    return `- \`${name}\` (${[type, ...[...labels].sort()].join(', ')}): ${escapeText(help)}`;
+    const details = [...(type === 'gauge' ? [] : [type]), ...[...labels].sort()].join(', ');
+    return `- \`${name}\`${details === '' ? '' : ` (${details})`}: ${escapeText(help)}`;
   });
   return items.join('\n');
 }
