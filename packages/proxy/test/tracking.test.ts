@@ -50,10 +50,14 @@ describe('client-side caching through a proxy', () => {
     const call = `evalsha ${sha} 1 lock\r\n`;
     for (const request of [call, `evalsha_ro ${sha} 1 lock\r\n`, `multi\r\n${call}exec\r\n`]) {
       await redis.set('lock', 'held');
-      const received = await upTo('held\r\n', wire, request.trimEnd());
+      // A proxy that has fallen behind invalidates a key as soon as it is read, which ends its tracking.
+      await until('the key stays tracked', async () => {
+        const received = await upTo('+PONG\r\n', wire, `${request}ping`);
+        assert.match(received, /held/);
+        return !received.includes('invalidate');
+      });
       await redis.del('lock');
-      // A late invalidation for the SET can arrive together with the reply, and ends the tracking of the key.
-      if (!received.endsWith(invalidationOf('lock'))) await wire.send('', invalidationOf('lock'));
+      await wire.send('', invalidationOf('lock'));
     }
   });
 
