@@ -42,8 +42,8 @@ export type Failure =
     }
   /** Refused: the token is valid, but its role or scope does not allow the request. `problem` names the missing right. */
   | { readonly code: 'FORBIDDEN'; readonly problem: string; readonly hint: string }
-  /** A read or membership change timed out or, with `problem`, a multi-step operation failed partway. Safe to retry. */
-  | { readonly code: 'TIMEOUT'; readonly timeoutMs: number; readonly problem?: string }
+  /** A read or membership change timed out or, with `isUnfinished`, a multi-step operation failed partway. Safe to retry. */
+  | { readonly code: 'TIMEOUT'; readonly timeoutMs: number; readonly problem?: string; readonly isUnfinished?: true }
   /** The write may have been applied, or may be applied later. Retrying with the same request id never applies it twice. */
   | { readonly code: 'OUTCOME_UNKNOWN'; readonly requestId: string }
   /** The client's deduplication record has expired, so a retry cannot be recognized. This attempt wrote nothing. */

@@ -33,11 +33,11 @@ export function isShed(failure: Failure): boolean {
  * release take that to mean "may be applied, and safe to retry". No timer has expired, but the protocol requires `timeoutMs`.
  */
 export function unfinished(problem: string): Failure {
-  return { code: 'TIMEOUT', timeoutMs: 0, problem };
+  return { code: 'TIMEOUT', timeoutMs: 0, problem, isUnfinished: true };
 }
 
 export function isUnfinished(failure: Failure): boolean {
-  return failure.code === 'TIMEOUT' && failure.problem !== undefined;
+  return failure.code === 'TIMEOUT' && failure.isUnfinished === true;
 }
 
 /** Replaces an error that would say that nothing was written, although earlier steps have deleted sessions. */

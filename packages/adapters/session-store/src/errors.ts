@@ -27,6 +27,8 @@ export async function readAfterWrite<T>(read: Promise<T>, timeoutMs: number): Pr
     return await read;
   } catch (cause) {
     const problem = 'the write may have been applied, but reading it back failed';
-    throw isRequestError(cause) ? new RequestError({ code: 'TIMEOUT', timeoutMs, problem }, { cause }) : cause;
+    throw isRequestError(cause)
+      ? new RequestError({ code: 'TIMEOUT', timeoutMs, problem, isUnfinished: true }, { cause })
+      : cause;
   }
 }
