@@ -1,11 +1,11 @@
 // npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --matrix | --all | --smoke | --release [OPTIONS]
-import { catalog } from './stress-tests/catalog.ts';
+import { catalog, smokeSteps } from './stress-tests/catalog.ts';
 import { runSequence, runSource } from './stress-tests/sequence.ts';
 import type { SizedStressTest } from './stress-tests/stress-test.ts';
 
 function usage(): number {
   console.error(`usage: npm run prove -- NAME [SIZE | --smoke] [--proxy] | --list | --all | --smoke
-       npm run prove -- --release [--previous DIR] [--runtime NODE]
+       npm run prove -- --release [--previous DIR] [--runtime NODE] [--suites DIR] [--lab LAB] [--only NAME,...]
   NAME  one of ${Object.keys(catalog).join(', ')}
   SIZE  a positive integer; --list explains it for each stress test`);
   return 2;
@@ -57,18 +57,12 @@ function runAll(): number {
   return runSequence(steps);
 }
 
-function runSmokeModes(): number {
-  return runSequence(
-    Object.entries(catalog).flatMap(([name, { smoke }]) => (smoke === undefined ? [] : [[name, '--smoke']])),
-  );
-}
-
 async function main([name = '', ...given]: readonly string[]): Promise<number> {
   const args = given.filter((word) => word !== '--proxy');
   if (name === '--list' && given.length === 0) return list();
   if (name === '--matrix' && given.length === 0) return matrix();
   if (name === '--all' && given.length === 0) return runAll();
-  if (name === '--smoke' && given.length === 0) return runSmokeModes();
+  if (name === '--smoke' && given.length === 0) return runSequence(smokeSteps);
   if (name === '--release') return runSource('e2e/src/stress-tests/release-main.ts', given);
   const stressTest = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
   if (stressTest === undefined) return usage();

@@ -60,19 +60,34 @@ describe('npm run prove', function () {
     assert.deepEqual(readdirSync(scratch.path), []);
   });
 
-  it('checks a release with stress tests that exist, and with no smoke mode', () => {
-    for (const [name = '', ...args] of releaseSteps('previous', 'node'))
-      assert.ok(name in catalog && !args.includes('--smoke'), name);
+  it('runs every stress test in the release check', () => {
+    const steps = releaseSteps({ previous: 'previous', runtime: 'node', suites: 'suites', lab: 'lab' });
+    assert.deepEqual([...new Set(steps.map(([name]) => name))].sort(), Object.keys(catalog).sort());
   });
 
   it('reports all that a release check lacks, and starts nothing', () => {
-    const args = [...process.execArgv, main, '--release', '--previous', '/absent', '--runtime', '/absent/node'];
+    const args = [
+      ...process.execArgv,
+      main,
+      '--release',
+      '--previous',
+      '/absent',
+      '--runtime',
+      '/absent/node',
+      '--suites',
+      '/absent',
+      '--lab',
+      '/absent',
+    ];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, {
       encoding: 'utf8',
       env: { ...process.env, PATH: '/absent' },
     });
     assert.deepEqual([status, stdout], [2, '']);
-    assert.match(stderr, /micromamba is not on the PATH.*nft is missing.*not a built clone.*--runtime/s);
+    assert.match(
+      stderr,
+      /micromamba is not on the PATH.*nft is missing.*not a built clone.*lacks connect-redis.*not a lab.*--runtime/s,
+    );
   });
 
   it('runs every step of a sequence, which fails if one fails or is skipped', () => {

@@ -6,7 +6,7 @@ import { runProgram } from '../src/program.ts';
 import { EXIT_SKIPPED } from '../src/stress-tests/criteria.ts';
 
 const prove = [process.execPath, ...process.execArgv, fileURLToPath(new URL('../src/prove.ts', import.meta.url))];
-/** The compatibility check, and those whose behavior the coming release changes. */
+/** The compatibility check, and the tests of overload, late writes, messages and expiry, which most changes can affect. */
 const names = ['overload', 'promises', 'late-writes', 'messages', 'short-pauses', 'tombstones', 'expiries'];
 /** The long tier divides them between its lanes. */
 const [lane = 0, lanes = 1] = process.env.HOLDFAST_TEST_LANE?.split('/').map(Number) ?? [];

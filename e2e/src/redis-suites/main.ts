@@ -6,27 +6,26 @@ import { freePort } from '../../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../cluster-process.ts';
 import { ProxyProcess } from '../proxy-process.ts';
 import { isThroughProxy } from '../redis-route.ts';
-import { bullmq } from './bullmq.ts';
-import { connectRedis } from './connect-redis.ts';
-import { ioredis } from './ioredis.ts';
-import { redisPy } from './redis-py.ts';
 import { type Suite, type SuiteRun, summaryOf } from './suite.ts';
-import { valkey } from './valkey.ts';
+import { suiteNames, suites } from './suites.ts';
 
-const suites = [connectRedis, ioredis, redisPy, valkey, bullmq];
 const [directory, ...names] = process.argv.slice(2);
 const selected = names.length === 0 ? suites : suites.filter(({ name }) => names.includes(name));
 if (directory === undefined || selected.length < names.length) {
   console.error(`usage: npm run prove -- redis-suites DIR [SUITE...] [--proxy]
   DIR    has the repositories of the suites, with what they need installed
-  SUITE  one of ${suites.map(({ name }) => name).join(', ')}`);
+  SUITE  one of ${suiteNames.join(', ')}`);
   process.exitCode = 2;
 } else {
   let passed = 0;
   let failed = 0;
   for (const suite of selected) {
     const run = await runOn(suite, join(resolve(directory), suite.name));
-    if (run === undefined) continue;
+    if (run === undefined) {
+      // A suite that was named must run.
+      if (names.length > 0) failed += 1;
+      continue;
+    }
     passed += run.passed;
     failed += run.failed.length;
     console.log(`${suite.name}: ${summaryOf(run)}`);

@@ -21,3 +21,8 @@ export const catalog: StressTests = {
   ...installationTests,
   ...mutationTests,
 };
+
+/** The arguments of `npm run prove` for each smoke run. */
+export const smokeSteps: readonly string[][] = Object.entries(catalog).flatMap(([name, { smoke }]) =>
+  smoke === undefined ? [] : [[name, '--smoke']],
+);

@@ -1,9 +1,20 @@
-/**
- * The stress tests that a release must pass. Some run fewer rounds or cases than by default, but with the same criteria.
- * @param previous a built clone of the previous release
- * @param runtime the Node.js binary that goes into the package
- */
-export function releaseSteps(previous: string, runtime: string): string[][] {
+/** What the release check runs. With the smoke runs, that is every stress test. */
+import { suiteNames } from '../redis-suites/suites.ts';
+import { smokeSteps } from './catalog.ts';
+
+export interface ReleaseInputs {
+  /** A built clone of the previous release. */
+  readonly previous: string;
+  /** The Node.js binary that goes into the package. */
+  readonly runtime: string;
+  /** The checkouts for `redis-suites`. */
+  readonly suites: string;
+  /** The directory of a lab from `e2e/lab`. */
+  readonly lab: string;
+}
+
+/** Before the smoke runs, some tests run fewer rounds or cases than by default, but with the same criteria. */
+export function releaseSteps({ previous, runtime, suites, lab }: ReleaseInputs): string[][] {
   const events = 'drain,kill,freeze,quorum,proxy-restart,lost-writes,planted';
   return [
     // The upgrade, the package and a lost site.
@@ -28,5 +39,10 @@ export function releaseSteps(previous: string, runtime: string): string[][] {
     ['faults', '--rounds', '2'],
     ['power-cuts', '3'],
     ['clocks', '--only', '3603.*restart|downtime.*3'],
+    // Other projects' test suites, and containers.
+    ['redis-suites', suites, ...suiteNames],
+    ['compose', lab],
+    ['kubernetes', lab],
+    ...smokeSteps,
   ];
 }

@@ -9,16 +9,17 @@ export function runSource(program: string, args: readonly string[]): number {
   return spawnSync(process.execPath, [...process.execArgv, path, ...args], { stdio: 'inherit' }).status ?? 1;
 }
 
+/** @param words the arguments of `npm run prove` @returns its exit code */
+export function runStep(words: readonly string[]): number {
+  return runSource('e2e/src/prove.ts', words);
+}
+
 /**
  * Each step has its own process, so that a crash does not stop the rest. A step that skips itself has failed.
  * @param steps the arguments of `npm run prove` for each
  * @returns the exit code
  */
-export function runSequence(
-  steps: readonly (readonly string[])[],
-  run = (words: readonly string[]): number => runSource('e2e/src/prove.ts', words),
-  log = print,
-): number {
+export function runSequence(steps: readonly (readonly string[])[], run = runStep, log = print): number {
   const results = steps.map((words, index) => {
     log(`\n=== ${index + 1} of ${steps.length}: ${words.join(' ')}`);
     const startMs = performance.now();
