@@ -148,8 +148,8 @@ export class Failover implements FailoverSink {
 
 /** Whether every member gives the same response. Status, statistics and backups belong to one node. */
 function isReplicated({ type }: Query): boolean {
-  // A peer of release 0.9.0 lacks this query, and would close the connection with all other forwarded requests.
-  if (type === 'history') return false;
+  // These do not encode the prefix of a token's scope, so a peer would answer for all keys. An older peer lacks them too.
+  if (type === 'history' || type === 'history-since') return false;
   const definition = definitionOf(type);
   return definition.kind === 'query' && (definition.isQuick === true || definition.access === 'read');
 }
