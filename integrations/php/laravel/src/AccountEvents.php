@@ -83,7 +83,7 @@ final class AccountEvents
         $hasUser = fn (string $name) => auth($name)->hasUser() && $isSame(auth($name)->user());
 
         return auth()->hasResolvedGuards()
-            && ($isSame(app(Guards::class)->loggedOutUser()) || array_filter($names, $hasUser) !== []);
+            && (array_filter(app(Guards::class)->loggedOutUsers(), $isSame) || array_filter($names, $hasUser));
     }
 
     private static function hasNewPassword(Model&Authenticatable $user): bool

@@ -29,8 +29,8 @@ final class Guards
     private bool $hasServed = false;
     /** The user whom code outside a request with a session, such as a job, has last logged in. */
     private ?object $loggedInOutside = null;
-    /** The user whom the running request has last logged out. */
-    private ?object $loggedOut = null;
+    /** @var list<?object> the users whom the running request has logged out, with null for a guard that had none */
+    private array $loggedOut = [];
 
     /** @param list<mixed> $arguments */
     public function __call(string $method, array $arguments): mixed
@@ -108,8 +108,11 @@ final class Guards
         return $this->request !== null;
     }
 
-    /** @internal */
-    public function loggedOutUser(): ?object
+    /**
+     * @internal
+     * @return list<?object>
+     */
+    public function loggedOutUsers(): array
     {
         return $this->loggedOut;
     }
@@ -137,7 +140,7 @@ final class Guards
 
             return $response;
         } finally {
-            [$this->request, $this->loggedOut] = [$outer, null];
+            [$this->request, $this->loggedOut] = [$outer, []];
         }
     }
 
@@ -147,7 +150,7 @@ final class Guards
         $isProtected = in_array($event->guard, $this->names(), true);
         if ($this->request !== null && $isProtected) {
             if ($event instanceof Logout || $event instanceof CurrentDeviceLogout) {
-                $this->loggedOut = $event->user;
+                $this->loggedOut[] = $event->user;
             }
             $this->guard($event->guard)->handle($event);
         } elseif ($isProtected && $this->isRecalledWithoutSession($event)) {

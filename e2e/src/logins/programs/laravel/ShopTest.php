@@ -339,6 +339,18 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertNull($this->visit('laptop', '/')['user']);
     }
 
+    public function testPasswordChangeAfterALogoutFromEveryGuard(): void
+    {
+        Route::get('/log/out/and/change', function () {
+            $user = Auth::user();
+            foreach (['web', 'admin'] as $guard) Auth::guard($guard)->logout();
+            $user->update(['password' => bcrypt('secret')]);
+        })->middleware('web');
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        $this->visit('desk', '/log/out/and/change')->assertOk();
+        $this->assertNull($this->visit('laptop', '/')['user']);
+    }
+
     public function testPasswordChangeOfTheValidatedUser(): void
     {
         Route::get('/validate/and/change', function () {
