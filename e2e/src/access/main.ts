@@ -1,9 +1,10 @@
-// Authentication on real processes. Needs nginx with its stream module.
+// Authentication on real processes.
 // npm run prove -- access [CLONE_OF_THE_PREVIOUS_RELEASE] [--proxy]
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { grep } from '../grep.ts';
+import { requirePackages } from '../stress-tests/debian-packages.ts';
 import { checkApplications } from './applications.ts';
 import { checkProxy } from './proxy.ts';
 import { checkRelease } from './release.ts';
@@ -47,5 +48,6 @@ async function checkCanaries(cluster: SecuredCluster): Promise<string> {
 }
 
 const [clone] = process.argv.slice(2);
+requirePackages(['nginx', 'libnginx-mod-stream']);
 await checkCluster();
 console.log(clone === undefined ? 'skipped: no clone of a release was given' : await checkRelease(clone));

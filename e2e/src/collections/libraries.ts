@@ -1,6 +1,6 @@
 /** Unmodified libraries that keep lists and sorted sets in Redis. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ const npmPackages = [
   'redis-semaphore@5.8.0',
   'ioredis@5.11.1',
 ];
+export const debianPackages = ['php-cli', 'php-redis', 'php-symfony-lock', 'python3-limits', 'python3-redis'];
 const python = '/usr/bin/python3';
 const hourMs = 3_600_000;
 
@@ -23,15 +24,6 @@ type Load = ReturnType<typeof createRequire>;
 
 /** The npm packages go into `directory`, so that they are no dependencies of this repository. */
 export function installLibraries(directory: string): Load {
-  for (const [program, ...args] of [
-    ['php', '-r', 'require "Symfony/Component/Lock/autoload.php"; new Redis();'],
-    [python, '-c', 'import limits, redis'],
-  ] as const) {
-    if (spawnSync(program, args).status === 0) continue;
-    throw new Error(
-      'install the Debian packages php-cli, php-redis, php-symfony-lock, python3-limits and python3-redis',
-    );
-  }
   execFileSync('npm', [
     'install',
     '--prefix',

@@ -4,14 +4,16 @@ import { join } from 'node:path';
 import { sleep } from '../../../test-kit/src/waiting.ts';
 import { Balancer } from '../balancer.ts';
 import { ClusterProcess } from '../cluster-process.ts';
-import { installLibraries, libraries } from '../collections/libraries.ts';
+import { debianPackages, installLibraries, libraries } from '../collections/libraries.ts';
 import { replays } from '../collections/replays.ts';
 import type { Scenario, ScenarioContext } from '../collections/scenario.ts';
 import { faults, runWorkload, type Workload } from '../kills/runner.ts';
 import { addThreeNodes } from '../redis-node.ts';
+import { requirePackages } from './debian-packages.ts';
 import { print } from './output.ts';
 
 export async function proveRedisLibraries(kills: number): Promise<void> {
+  requirePackages(debianPackages);
   await using cluster = await ClusterProcess.start(0);
   const load = installLibraries(join(cluster.directory, 'libraries'));
   const nodes = await addThreeNodes(cluster);
