@@ -74,7 +74,7 @@ async function main([name = '', ...given]: readonly string[]): Promise<number> {
     process.env.HOLDFAST_TEST_ROUTE = 'proxy';
   }
   const isSmoke = args.join() === '--smoke';
-  const words = isSmoke ? stressTest.smoke?.split(' ') : args;
+  const words = isSmoke ? stressTest.smoke?.split(' ').filter(Boolean) : args;
   if (words === undefined) {
     console.error(`error: ${name} has no smoke mode`);
     return 2;

@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { sleep } from '../../../test-kit/src/waiting.ts';
 import { memoryOf } from '../memory-of.ts';
 import { Program } from '../program.ts';
+import { isSmoke } from '../stress-tests/criteria.ts';
+import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { mebibytes, print, seconds } from '../stress-tests/output.ts';
 import type { Deployment } from './deployment.ts';
 import { HoldfastDeployment, nodeMemoryMiB } from './holdfast-deployment.ts';
@@ -22,7 +24,9 @@ const libraries = {
 /** It makes the store the bottleneck, even for Python. */
 const script = 'for i = 1, 1500000 do end return 1';
 const connectionsEach = 32;
-const overloadMs = 30_000;
+const options = integerOptions({ seconds: 30 }, ['stores']);
+const stores = chosen('stores', options.stores, { holdfast: HoldfastDeployment, valkey: ValkeyDeployment });
+const overloadMs = 1_000 * options.seconds;
 const balancer = '127.0.0.1:6379';
 
 /** The scripts that the store can execute during the overload. */
@@ -69,13 +73,14 @@ async function overload(deployment: Deployment, capacity: number, timeouts: 'lon
   const peakBytes = Math.max(...servers.map(({ pid = 0 }) => memoryOf(pid, 'VmHWM')));
   print(`  took ${seconds(tookMs)}; slowest logout ${seconds(slowestMs)}, ${failedLogouts} failed`);
   print(`  HAProxy marked ${markedDown} servers down; peak memory ${mebibytes(peakBytes)}`);
-  const isHealthy = markedDown + failedLogouts === 0 && slowestMs <= 1_000 && peakBytes <= nodeMemoryMiB * 2 ** 20;
+  const isQuick = isSmoke || slowestMs <= 1_000;
+  const isHealthy = markedDown + failedLogouts === 0 && isQuick && peakBytes <= nodeMemoryMiB * 2 ** 20;
   return isHealthy && (isExact || timeouts === 'default');
 }
 
 await onHosts(['valkey', 'node', 'python', 'java', 'go', 'go-libraries'], async (hosts) => {
   const results: boolean[] = [];
-  for (const Store of [HoldfastDeployment, ValkeyDeployment]) {
+  for (const [, Store] of stores) {
     await using deployment = new Store(hosts);
     await deployment.open();
     // The first measurement includes the warm-up.

@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { Redis } from 'ioredis';
 import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { runProgram } from '../program.ts';
+import { isSmoke } from '../stress-tests/criteria.ts';
 import { print, seconds } from '../stress-tests/output.ts';
 import { Cell } from './cell.ts';
 import { chosen } from './chosen.ts';
@@ -21,7 +22,8 @@ import { installStacks, stacks } from './stacks.ts';
 import { ValkeyDeployment } from './valkey-deployment.ts';
 import { excessiveFaults, isDocumentedInRestart } from './verdict.ts';
 
-const pauseMsMax = 1_500;
+/** The only criterion that depends on the speed of the machine. */
+const pauseMsMax = isSmoke ? Number.POSITIVE_INFINITY : 1_500;
 const calmMs = 2_500;
 /** All cells share one rate of requests, so that they fit on two cores. */
 const pauseMsPerCell = 120;

@@ -6,7 +6,7 @@ import { ClusterProcess } from '../cluster-process.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { memoryOf } from '../memory-of.ts';
 import { addNode, redisOf } from '../redis-node.ts';
-import { assertSpeed, requires } from '../stress-tests/criteria.ts';
+import { assertSpeed, isSmoke, requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
 import { drainBacklog } from './stream-backlog.ts';
 import { quantile, timed } from './timing.ts';
@@ -18,7 +18,7 @@ type Operations = Readonly<Record<'add' | 'read' | 'remove', (member: string, ra
 type Step = (key: string, size: number, round: number) => Command;
 
 const smallSize = 100;
-const rounds = 300;
+const rounds = isSmoke ? 30 : 300;
 const loadBatch = 2_000;
 
 const types: Readonly<Record<string, Operations>> = {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { Agent, get } from 'node:http';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { assertSpeed } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
 import type { App } from './app.ts';
 import { expressOnOneConnection } from './frameworks/express.ts';
@@ -64,5 +65,6 @@ const [plain, checked]: [number[], number[]] = [[], []];
 const ratio = median(checked.map((rate, turn) => rate / (plain[turn] ?? NaN)));
 print(`pages a second: ${median(plain).toFixed(0)} without the package, and ${median(checked).toFixed(0)} with it`);
 print(`the median ratio of ${turns} pairs of turns is ${ratio.toFixed(2)}`);
-print(ratio >= RATIO_MIN ? 'holds' : `DOES NOT HOLD: the ratio is below ${RATIO_MIN}`);
-process.exit(ratio >= RATIO_MIN ? 0 : 1);
+assertSpeed(ratio >= RATIO_MIN, `the ratio is below ${RATIO_MIN}`);
+print('holds');
+process.exit(0);

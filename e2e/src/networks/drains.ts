@@ -13,7 +13,6 @@ import { from, Site, type SiteHost } from './site.ts';
 const PATIENCE_MS = 60_000;
 const DISK_BYTES = 96 * 1_048_576;
 const MEMORY_BYTES = 512 * 1_048_576;
-const ROUNDS = 10;
 const ballast = fileURLToPath(new URL('ballast.cjs', import.meta.url));
 const smallNodes = [
   'env',
@@ -111,7 +110,11 @@ export async function proveDrainObstacles(sandbox: Isolated): Promise<void> {
 }
 
 /** @param previous a built clone of the previous release, from which the first round then upgrades */
-export async function proveSimultaneousRestarts(sandbox: Isolated, previous: string | undefined): Promise<void> {
+export async function proveSimultaneousRestarts(
+  sandbox: Isolated,
+  rounds: number,
+  previous: string | undefined,
+): Promise<void> {
   await using site = await Site.create(sandbox, { size: 3 });
   await Promise.all(site.hosts.map(({ node }) => node.start([], commandIn(previous ?? sandbox.clone))));
   await using client = site.client(site.hosts, 5_000);
@@ -126,7 +129,7 @@ export async function proveSimultaneousRestarts(sandbox: Isolated, previous: str
     for (; !isOver; await sleep(20)) await writeAndRead().catch((error: unknown) => failures.push(error));
   })();
   try {
-    for (let round = 1; round <= ROUNDS; round++) {
+    for (let round = 1; round <= rounds; round++) {
       const messages = (await restartAll(site)).join('');
       print(
         [

@@ -8,14 +8,14 @@ import { proveIdleFirewall } from './idle-firewall.ts';
 import { type Isolated, isolated } from './isolation.ts';
 import { proveLargePackets } from './large-packets.ts';
 
-const { only, clone, from } = integerOptions({}, ['only', 'clone', 'from']);
+const { rounds, only, clone, from } = integerOptions({ rounds: 10 }, ['only', 'clone', 'from']);
 const scenarios = chosen('only', only, {
   mtu: proveLargePackets,
   'idle-firewall': proveIdleFirewall,
   families: proveFamilies,
   drains: proveDrainObstacles,
   restarts: (sandbox: Isolated) =>
-    proveSimultaneousRestarts(sandbox, from && resolve(process.env.INIT_CWD ?? '.', from)),
+    proveSimultaneousRestarts(sandbox, rounds, from && resolve(process.env.INIT_CWD ?? '.', from)),
 });
 
 await isolated(clone, async (sandbox) => {

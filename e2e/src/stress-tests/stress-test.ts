@@ -5,7 +5,10 @@ interface Description {
   readonly passesIf: string;
   /** A rough estimate for two cores. */
   readonly minutes: number;
-  /** The arguments of a short run, which `--smoke` makes. Each that needs only Node.js has one. */
+  /**
+   * The arguments of a short run, which `--smoke` makes. They are empty if the test has only one size. The release check
+   * makes every such run, so a test needs them unless it is in `release-steps.ts` or `requires` an argument.
+   */
   readonly smoke?: string;
   /** With `--proxy`, its Redis clients connect through `holdfast proxy`. See `redis-route.ts`. */
   readonly hasProxyRoute?: true;

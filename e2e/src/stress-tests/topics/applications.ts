@@ -20,6 +20,7 @@ export const applicationTests: StressTests = {
     does: 'Runs oauth2-proxy with cookie_refresh behind nginx, and ends the sessions of SIZE users at the identity provider. Installs its programs.',
     passesIf: 'all users log in again, although none can under a policy until it is removed',
     minutes: 1,
+    smoke: '3',
     size: 10,
     load: async () => (await import('../../oauth2-proxy/returning-users.ts')).proveReturningUsers,
   },
@@ -28,6 +29,7 @@ export const applicationTests: StressTests = {
     passesIf:
       'no logout is undone under the policy, although all are without it; no cookie works after a deletion by user; a failover fails no request; and an outage logs nobody out',
     minutes: 2,
+    smoke: '5',
     size: 20,
     load: async () => (await import('../../aspnet-core/scenarios.ts')).proveAspNetCore,
   },
@@ -42,6 +44,7 @@ export const applicationTests: StressTests = {
     does: 'Lets 50 visitors open pages of Express with Passport, whose sessions and login records share one connection to a proxy. Alternates half-second turns with and without the package for logins. Option: the number of turns.',
     passesIf: 'Express keeps 0.7 of its rate',
     minutes: 1,
+    smoke: '2',
     program: 'e2e/src/logins/rate-main.ts',
   },
   'proxy-restarts': {
@@ -49,6 +52,7 @@ export const applicationTests: StressTests = {
     passesIf:
       'no connection is refused, the pause is under 1.5 s, and applications suffer only what the manual names; a remote caller gets NOAUTH',
     minutes: 7,
+    smoke: '--cases remote,busy,matrix --only Django,Laravel,Rack,SCS --restarts 3',
     program: 'e2e/src/applications/restarts-main.ts',
   },
   'shared-url': {
@@ -56,6 +60,7 @@ export const applicationTests: StressTests = {
     passesIf:
       'no job is lost or run twice, and no call fails or hangs; a kill may only lose pub/sub messages, which affects at most one job for each kill',
     minutes: 4,
+    smoke: '--rounds 3',
     program: 'e2e/src/applications/libraries-main.ts',
   },
   'stream-libraries': {
@@ -69,13 +74,15 @@ export const applicationTests: StressTests = {
     passesIf:
       'only the lockout is reported, by doctor and every log, within three logins; every acknowledged job runs; and no login fails during a remedy',
     minutes: 2,
+    smoke: '25',
     size: 25,
     load: async () => (await import('../../policies/wrong-policies.ts')).proveWrongPolicies,
   },
   'redis-libraries': {
-    does: 'Runs session, lock and rate limit libraries while the leader is killed SIZE times. Lists the Debian packages it needs.',
+    does: 'Runs session, lock and rate limit libraries while the leader is killed SIZE times. Installs its programs.',
     passesIf: 'no session is lost, no lock has too many holders, and no limit is exceeded',
     minutes: 1,
+    smoke: '1',
     size: 3,
     load: async () => (await import('../redis-libraries.ts')).proveRedisLibraries,
   },
@@ -101,13 +108,15 @@ export const applicationTests: StressTests = {
     does: 'Installs the packed file in a React Router application, and races requests of one session SIZE times.',
     passesIf: 'concurrent changes both survive, no slow request undoes a logout, and the server exits on SIGTERM',
     minutes: 2,
+    smoke: '10',
     size: 50,
     load: async () => (await import('../react-router.ts')).proveReactRouter,
   },
   access: {
-    does: 'Tests tokens behind nginx, with Express and Django, revocation and rotation; with CLONE, the commands of a release.',
+    does: 'Tests tokens behind nginx, with Express and Django, revocation and rotation; with CLONE, the commands of a release. Installs its programs.',
     passesIf: 'no access without a token; revocation takes under 1 s; rotation fails no request; no secret is stored',
     minutes: 2,
+    smoke: '',
     hasProxyRoute: true,
     program: 'e2e/src/access/main.ts',
   },

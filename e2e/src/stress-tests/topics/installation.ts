@@ -15,6 +15,7 @@ export const installationTests: StressTests = {
     does: 'Installs the package with npm, pnpm, yarn and Git, and uses it from Jest and TypeScript.',
     passesIf: 'every installation works',
     minutes: 10,
+    smoke: '1',
     size: 10,
     load: async () => (await import('../adoption.ts')).proveAdoption,
   },

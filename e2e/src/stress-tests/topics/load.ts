@@ -11,9 +11,10 @@ export const loadTests: StressTests = {
     program: 'e2e/src/overload/main.ts',
   },
   'library-overload': {
-    does: 'Sends three times the capacity from redis-py, go-redis and Lettuce, and then to Valkey. Needs root, and installs its programs.',
+    does: 'Sends three times the capacity from redis-py, go-redis and Lettuce, and then to Valkey. Needs root, and installs its programs. Options: --seconds, --stores.',
     passesIf: 'counters are exact with long timeouts; HAProxy marks no node down, and logouts take at most 1 s',
     minutes: 7,
+    smoke: '--seconds 6 --stores holdfast',
     program: 'e2e/src/applications/overload-main.ts',
   },
   'memory-limits': {
@@ -52,6 +53,7 @@ export const loadTests: StressTests = {
     passesIf:
       'no login fails; the newest backup merges and undoes no logout, and the oldest is declined with the reason',
     minutes: 5,
+    smoke: '--keys 80000',
     program: 'e2e/src/tombstones/small-volume.ts',
   },
   'temporary-data': {
@@ -59,6 +61,7 @@ export const loadTests: StressTests = {
     passesIf:
       'no restore, transfer or upgrade drops a tombstone; a follower near the limit catches up; doctor names one that cannot',
     minutes: 8,
+    smoke: 'restore',
     program: 'e2e/src/tombstones/temporary-data.ts',
   },
   'bot-flood': {
@@ -105,6 +108,7 @@ export const loadTests: StressTests = {
     does: 'Compares the CPU of SESSION.CHECK with that of GET, in SIZE alternating turns, with a connection for each of 64 visitors, on a node and through a proxy.',
     passesIf: 'a check costs at most 1.5 times as much',
     minutes: 1,
+    smoke: '1',
     size: 10,
     load: async () => (await import('../../costs/login-records.ts')).proveCheckCost,
   },
@@ -113,6 +117,7 @@ export const loadTests: StressTests = {
     passesIf:
       'behind a command on another application or on one device, the checks wait less than a tenth as long as on 0.10.0; a deletion misses no renamed record; and the limit keeps the devices in use',
     minutes: 4,
+    smoke: '5000',
     size: 100_000,
     load: async () => (await import('../../login-records/large-user.ts')).proveLargeUser,
   },
@@ -120,6 +125,7 @@ export const loadTests: StressTests = {
     does: 'Measures the memory and disk of a node with SIZE login records, and with their tombstones.',
     passesIf: 'all records are stored and deleted',
     minutes: 1,
+    smoke: '2000',
     size: 100_000,
     load: async () => (await import('../../costs/login-records.ts')).proveRecordSizes,
   },
@@ -136,6 +142,7 @@ export const loadTests: StressTests = {
     passesIf:
       'the large collection takes at most 3 times as long, and deleting it delays no client by 250 ms; the consumer gets every entry once',
     minutes: 6,
+    smoke: '10000',
     size: 1_000_000,
     load: async () => (await import('../../costs/large-collections.ts')).proveLargeCollections,
   },

@@ -6,6 +6,7 @@ export const networkTests: StressTests = {
     does: 'Partitions all links of five loaded nodes that share one core, and resets their connections. Needs root. Options: --partitions, --clone.',
     passesIf: 'no node exits, and no acknowledged write is lost',
     minutes: 12,
+    smoke: '--partitions 5',
     program: 'e2e/src/networks/partitions-main.ts',
   },
   'mixed-history': {
@@ -19,21 +20,24 @@ export const networkTests: StressTests = {
     does: 'Runs Redis pipelines, transactions and scripts through SIZE rounds of partitions and kills. Needs root.',
     passesIf: 'every history is strictly serializable, in the order of each connection',
     minutes: 3,
+    smoke: '5',
     hasProxyRoute: true,
     size: 15,
     load: async () => (await import('../mixed-history.ts')).proveInNamespaces.bind(null, 'redis-order'),
   },
   networks: {
-    does: 'Runs nodes on paths that drop large packets, behind a firewall that forgets idle connections, and on IPv4, IPv6 and both. Restarts them with drain --wait, beside faults and all at once. Needs root. Options: --only, --clone, --from (a clone of the release to upgrade).',
+    does: 'Runs nodes on paths that drop large packets, behind a firewall that forgets idle connections, and on IPv4, IPv6 and both. Restarts them with drain --wait, beside faults and all at once. Needs root. Options: --only, --rounds (of restarts), --clone, --from (a clone of the release to upgrade).',
     passesIf:
       'only a node whose own paths drop packets leaves service, and it returns; idle connections survive; the deployment files work with each family; a drain waits until the others can commit a write, and restarts fail no request',
     minutes: 11,
+    smoke: '--only mtu,families,restarts --rounds 1',
     program: 'e2e/src/networks/main.ts',
   },
   'slow-names': {
     does: 'Leaves the name of a dead member unanswered, and cuts the link between the survivors. Needs root. Options: --seconds, --faults, --clone.',
     passesIf: 'the survivors serve within 3 s after each fault; a new client connects, and a command exits, within 3 s',
     minutes: 2,
+    smoke: '--seconds 10 --faults 2',
     program: 'e2e/src/networks/slow-names-main.ts',
   },
   'name-servers': {
@@ -62,6 +66,7 @@ export const networkTests: StressTests = {
     does: 'Runs Holdfast through a proxy, Valkey with Sentinel, and etcd, and cuts off, freezes and slows the leader of each. Measures throughput and latency too, also of the native client. Needs root, and installs its programs. Options: --only speed or faults, --stores, --rounds, --seconds.',
     passesIf: 'Holdfast loses no acknowledged write, and the same check finds those that Valkey loses',
     minutes: 12,
+    smoke: '--only faults --stores holdfast,valkey --rounds 1',
     program: 'e2e/src/comparison/main.ts',
   },
 };

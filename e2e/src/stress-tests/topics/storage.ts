@@ -76,6 +76,7 @@ export const storageTests: StressTests = {
     does: 'Replicates, backs up, recovers and imports the largest keys and values; with CLONE, for a client of 0.1.0.',
     passesIf: 'every value is read back whole; large writes cause no election',
     minutes: 2,
+    smoke: '',
     program: 'e2e/src/large-data/main.ts',
   },
 };
