@@ -50,6 +50,8 @@ const fieldTypes = {
   unreachableAddresses: 'strings',
   /** The names of the members with which this node can exchange small packets, but not large ones. */
   largePacketsLostWith: 'strings',
+  /** The names of those members that cannot exchange large packets with each other either. */
+  largePacketsLostAmong: 'strings',
   /** The names of the members that refuse requests because they lose large packets, as far as this node knows. */
   outOfService: 'strings',
 

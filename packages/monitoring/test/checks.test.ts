@@ -112,6 +112,11 @@ describe('health checks', () => {
     assert.match(textOf(any, any, any), /among n1.*n2.*n3, .*time out\. The likely cause/);
   });
 
+  it('blame no single node if large packets are lost between its peers too', () => {
+    const asked = { info: { largePacketsLostWith: ['n2', 'n3'], largePacketsLostAmong: ['n2', 'n3'] } };
+    assert.match(checkOf('network', asked).findings[0]?.text ?? '', /among n1.*n2.*n3, /);
+  });
+
   it('list risks as notices that leave the verdict healthy', () => {
     const cases: readonly (readonly [string, string, ...Partial<JudgedNode>[]])[] = [
       ['quorum', 'even-voters', {}, {}, {}, {}],

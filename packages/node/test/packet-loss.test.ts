@@ -107,6 +107,19 @@ describe('a node whose writes time out', () => {
     });
   }
 
+  it('reports the loss between its peers too, whose own reports are too large to arrive', async () => {
+    const world = new World();
+    world.path = () => 'drops-large';
+    await world.run(3, [1]);
+    assert.deepEqual(world.infoOf(1)?.largePacketsLostAmong, ['n2', 'n3']);
+    world.path = (from, to) => (from === 1 || to === 1 ? 'drops-large' : 'fine');
+    await world.run(1);
+    assert.equal(world.infoOf(1)?.largePacketsLostAmong, undefined);
+    world.path = (from, to) => (from === 3 || to === 3 ? 'down' : 'drops-large');
+    await world.run(1);
+    assert.equal(world.infoOf(1)?.largePacketsLostAmong, undefined);
+  });
+
   it('is the only one that sends test messages', async () => {
     const world = new World();
     await world.run(5);

@@ -16,8 +16,12 @@ export const network: Check = {
 
 function packetLoss(nodes: readonly JudgedNode[]): TitledFinding[] {
   const reports = (from: JudgedNode, to: JudgedNode) => from.info?.largePacketsLostWith?.includes(to.name);
+  const isLossy = (one: JudgedNode, other: JudgedNode) =>
+    reports(one, other) ||
+    reports(other, one) ||
+    nodes.some(({ info }) => [one, other].every(({ name }) => info?.largePacketsLostAmong?.includes(name)));
   const paths = nodes
-    .map((node) => ({ node, peers: nodes.filter((peer) => reports(node, peer) || reports(peer, node)) }))
+    .map((node) => ({ node, peers: nodes.filter((peer) => peer !== node && isLossy(node, peer)) }))
     .filter(({ peers }) => peers.length > 0);
   const [worst] = paths.sort((left, right) => right.peers.length - left.peers.length);
   if (worst === undefined) return [];

@@ -45,6 +45,8 @@ export class PacketLoss {
    * node polls, has the same information, but may be too large to cross the faulty path.
    */
   readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
+  /** The peers that answered the last report, and could exchange large messages with no third member either. */
+  #withoutWorkingPath: readonly Member[] = [];
   #isOutOfService = false;
   #timeouts: number;
   #timer: Timer | undefined;
@@ -68,6 +70,9 @@ export class PacketLoss {
       const out = reporting.filter(({ nodeId }) => this.#reports.get(nodeId)?.isOutOfService);
       return {
         largePacketsLostWith: [...affected],
+        ...(this.#withoutWorkingPath.length > 1 && {
+          largePacketsLostAmong: this.#withoutWorkingPath.map(({ name }) => name),
+        }),
         outOfService: [...out, ...(this.#isOutOfService ? [self] : [])].map(({ name }) => name),
       };
     });
@@ -103,7 +108,9 @@ export class PacketLoss {
     await Promise.all(exchanges);
     this.#failures = failures;
     if (hasPassed || failures.size === 0) this.#setOutOfService(false);
-    const responses = await Promise.all(this.#lossy().map(({ nodeId }) => this.#report(nodeId)));
+    const lossy = this.#lossy();
+    const responses = await Promise.all(lossy.map(({ nodeId }) => this.#report(nodeId)));
+    this.#withoutWorkingPath = lossy.filter((_, index) => responses[index] === false);
     if (hasPassed) return;
     // Leave service if a peer can exchange large packets with a third member. If no peer answered, change nothing.
     if (responses.includes(true)) this.#setOutOfService(true);
