@@ -120,6 +120,19 @@ describe('a node whose writes time out', () => {
     assert.equal(world.infoOf(1)?.largePacketsLostAmong, undefined);
   });
 
+  it('makes a peer without a working path test its paths too', async () => {
+    const world = new World();
+    world.path = () => 'drops-large';
+    await world.run(6, [1]);
+    assert.deepEqual(world.infoOf(2)?.largePacketsLostAmong, ['n1', 'n3']);
+    assert.deepEqual(world.outOfService, []);
+    world.path = () => 'fine';
+    await world.run(2);
+    const { queryCount } = world;
+    await world.run(5);
+    assert.equal(world.queryCount, queryCount);
+  });
+
   it('is the only one that sends test messages', async () => {
     const world = new World();
     await world.run(5);

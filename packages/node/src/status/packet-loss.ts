@@ -47,6 +47,8 @@ export class PacketLoss {
   readonly #reports = new Map<NodeId, { readonly isOutOfService: boolean; readonly untilMs: number }>();
   /** The peers that answered the last report, and could exchange large messages with no third member either. */
   #withoutWorkingPath: readonly Member[] = [];
+  /** A peer has reported loss, and no other path works. Only a check of its own tells this node whose fault that is. */
+  #isCheckWanted = false;
   #isOutOfService = false;
   #timeouts: number;
   #timer: Timer | undefined;
@@ -59,7 +61,9 @@ export class PacketLoss {
     queries.handle('echo', (request) => request);
     queries.handle('packet-loss', async ({ isOutOfService }, from) => {
       this.#reports.set(from, { isOutOfService, untilMs: clock.monotonicMs() + REPORT_LIFETIME_MS });
-      return { hasWorkingPath: await this.#hasWorkingPath(from) };
+      const hasWorkingPath = await this.#hasWorkingPath(from);
+      this.#isCheckWanted ||= !hasWorkingPath;
+      return { hasWorkingPath };
     });
     meters.info.provide('packet-loss', () => {
       const reporting = this.#peers().filter(
@@ -97,7 +101,8 @@ export class PacketLoss {
   async #check(): Promise<void> {
     const before = this.#timeouts;
     this.#timeouts = this.#countTimeouts();
-    if (this.#timeouts === before && this.#failures.size === 0) return;
+    if (this.#timeouts === before && this.#failures.size === 0 && !this.#isCheckWanted) return;
+    this.#isCheckWanted = false;
     const failures = new Map<NodeId, number>();
     let hasPassed = false;
     const exchanges = this.#peers().map(async ({ nodeId }) => {
