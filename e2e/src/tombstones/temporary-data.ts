@@ -85,7 +85,17 @@ async function failedRestore(): Promise<void> {
   await cluster.run('backup', 'create', backup);
   await client.delete('ann');
   await test.churn(20);
+  // A restart flushes the changes. With those and their log, the smaller volume could be full before the restore begins.
+  await cluster.nodes[0]?.stop();
+  await cluster.nodes[0]?.start();
+  // A scarce disk makes the node give up the log that it keeps for the next backup.
+  const sizeBytes = 560 * MIB - freeBytesOf(volume) + 16 * MIB;
+  await volume.resize(sizeBytes);
+  await until('the log is freed', async () => sizeBytes - freeBytesOf(volume) < 180 * MIB);
   await volume.resize(210 * MIB);
+  await sleep(1_000);
+  await client.store('before', {});
+  print(`before the restore, ${mebibytes(freeBytesOf(volume))} are free`);
   const failed = await test.ask('restore', backup, '--replace', '--yes');
   print(`the first restore: ${failed.stderr.trim().split('\n').slice(-2).join(' ')}`);
   assert.match(failed.stderr, /free disk space/);
