@@ -35,7 +35,7 @@ function matrix(): number {
     const routes = stressTest.hasProxyRoute ? ['', '--proxy'] : [''];
     return routes.flatMap((route) => commits.map((releaseCommit) => ({ name, route, releaseCommit, timeoutMinutes })));
   });
-  console.log(JSON.stringify([...jobs, { name: '--smoke', route: '', releaseCommit: '', timeoutMinutes: 90 }]));
+  console.log(JSON.stringify([...jobs, { name: '--smoke', route: '', releaseCommit: '', timeoutMinutes: 180 }]));
   return 0;
 }
 

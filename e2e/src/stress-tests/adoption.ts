@@ -7,6 +7,7 @@ import { install, installMethods, isComplete, pack } from '../adoption/install-m
 import { commonJs, express, jest, typeScript } from '../adoption/programs.ts';
 import { plainEnvironment, run } from '../adoption/run.ts';
 import { Program } from '../program.ts';
+import { isSmoke } from './criteria.ts';
 import { mebibytes, print, seconds } from './output.ts';
 
 /** The `module` and `moduleResolution` of most projects. */
@@ -21,7 +22,7 @@ const settings = [
 export async function proveAdoption(sessions: number): Promise<void> {
   await using directory = await temporaryDirectory();
   const packed = await pack(directory.path);
-  for (const method of installMethods) {
+  for (const method of isSmoke ? installMethods.slice(0, 1) : installMethods) {
     const folder = join(directory.path, method.name.replace(', ', '-'));
     const { packages, sizeBytes, tookMs, warnings } = await install(method, packed, folder);
     print(
