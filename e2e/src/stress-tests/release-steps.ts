@@ -21,6 +21,7 @@ export function releaseSteps({ previous, runtime, suites, lab }: ReleaseInputs):
     ['upgrade', previous],
     ['old-data', previous, 'plain'],
     ['debian-package', '--runtime', runtime],
+    ['adoption'],
     ['lost-site', '5000'],
     // Applications.
     ['applications', '--routes', 'proxy', '--size', 'short', '--events', events],
@@ -35,9 +36,11 @@ export function releaseSteps({ previous, runtime, suites, lab }: ReleaseInputs):
     // Kills and partitions.
     ['kills', '--rounds', '2'],
     ['mixed-history', '5'],
+    ['networks', '--only', 'idle-firewall,drains'],
     // Disks and clocks.
     ['faults', '--rounds', '2'],
     ['power-cuts', '3'],
+    ['temporary-data', 'transfer', 'limit'],
     ['clocks', '--only', '3603.*restart|downtime.*3'],
     // Other projects' test suites, and containers.
     ['redis-suites', suites, ...suiteNames],
