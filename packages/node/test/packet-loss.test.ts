@@ -133,6 +133,26 @@ describe('a node whose writes time out', () => {
     assert.equal(world.queryCount, queryCount);
   });
 
+  it('takes no peer out of service whose own writes succeed', async () => {
+    const world = new World();
+    world.path = () => 'drops-large';
+    await world.run(6, [1]);
+    world.path = around3;
+    await world.run(3);
+    assert.deepEqual(world.outOfService, []);
+  });
+
+  it('makes a peer test its paths only at the first report', async () => {
+    const world = new World();
+    let echoesOf2 = 0;
+    world.path = (from, to) => {
+      if (from === 2 && to === 1) echoesOf2 += 1;
+      return from === 1 ? 'drops-large' : from === 2 && to === 1 ? 'fine' : 'down';
+    };
+    await world.run(8, [1]);
+    assert.equal(echoesOf2, 1);
+  });
+
   it('is the only one that sends test messages', async () => {
     const world = new World();
     await world.run(5);

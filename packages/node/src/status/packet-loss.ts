@@ -49,6 +49,8 @@ export class PacketLoss {
   #withoutWorkingPath: readonly Member[] = [];
   /** A peer has reported loss, and no other path works. Only a check of its own tells this node whose fault that is. */
   #isCheckWanted = false;
+  /** A write of this node has timed out, and the checks have failed since. Only then may it leave service. */
+  #hasFailedWrite = false;
   #isOutOfService = false;
   #timeouts: number;
   #timer: Timer | undefined;
@@ -60,9 +62,11 @@ export class PacketLoss {
     this.#timeouts = this.#countTimeouts();
     queries.handle('echo', (request) => request);
     queries.handle('packet-loss', async ({ isOutOfService }, from) => {
+      // If every report started a check, nodes would keep each other checking as long as some packets are lost.
+      const isFirst = clock.monotonicMs() >= (this.#reports.get(from)?.untilMs ?? 0);
       this.#reports.set(from, { isOutOfService, untilMs: clock.monotonicMs() + REPORT_LIFETIME_MS });
       const hasWorkingPath = await this.#hasWorkingPath(from);
-      this.#isCheckWanted ||= !hasWorkingPath;
+      this.#isCheckWanted ||= isFirst && !hasWorkingPath;
       return { hasWorkingPath };
     });
     meters.info.provide('packet-loss', () => {
@@ -101,7 +105,8 @@ export class PacketLoss {
   async #check(): Promise<void> {
     const before = this.#timeouts;
     this.#timeouts = this.#countTimeouts();
-    if (this.#timeouts === before && this.#failures.size === 0 && !this.#isCheckWanted) return;
+    this.#hasFailedWrite = this.#timeouts !== before || (this.#hasFailedWrite && this.#failures.size > 0);
+    if (!this.#hasFailedWrite && this.#failures.size === 0 && !this.#isCheckWanted) return;
     this.#isCheckWanted = false;
     const failures = new Map<NodeId, number>();
     let hasPassed = false;
@@ -116,7 +121,7 @@ export class PacketLoss {
     const lossy = this.#lossy();
     const responses = await Promise.all(lossy.map(({ nodeId }) => this.#report(nodeId)));
     this.#withoutWorkingPath = lossy.filter((_, index) => responses[index] === false);
-    if (hasPassed) return;
+    if (hasPassed || !this.#hasFailedWrite) return;
     // Leave service if a peer can exchange large packets with a third member. If no peer answered, change nothing.
     if (responses.includes(true)) this.#setOutOfService(true);
     else if (responses.includes(false)) this.#setOutOfService(false);
