@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { Client } from '@holdfast/client';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
-import { assertSpeed } from '../stress-tests/criteria.ts';
+import { isSmoke } from '../stress-tests/criteria.ts';
 import type { SecuredCluster } from './secured-cluster.ts';
 
 async function subscribe(port: number, token: string): Promise<Wire> {
@@ -34,7 +34,8 @@ export async function checkRevocation(cluster: SecuredCluster, token: string): P
   const tookMs = Math.round(performance.now() - startedAtMs);
   await admin.close();
   for (const { httpPort } of cluster.nodes) assert.equal(await cluster.http(httpPort, '/v1/sessions', token), 401);
-  assertSpeed(tookMs < 1_000, `the revocation took ${tookMs} ms`);
+  // The promise is a second. Even a smoke run must notice a revocation that waits for something else.
+  assert.ok(tookMs < (isSmoke ? 5_000 : 1_000), `the revocation took ${tookMs} ms`);
   return `a revocation closed ${closed.length} watches, streams and subscriptions in ${tookMs} ms`;
 }
 

@@ -28,6 +28,8 @@ export function releaseSteps({ previous, runtime, suites, lab }: ReleaseInputs):
     ['applications', '--routes', 'cluster', '--size', 'short', '--events', 'drain,kill'],
     ['logins', '--rounds', '20'],
     ['logouts', '--rounds', '20'],
+    ['login-checks'],
+    ['express-rate'],
     ['stream-libraries'],
     ['messages', '--rounds', '6'],
     // Overload and slow nodes.
@@ -36,6 +38,7 @@ export function releaseSteps({ previous, runtime, suites, lab }: ReleaseInputs):
     // Kills and partitions.
     ['kills', '--rounds', '2'],
     ['mixed-history', '5'],
+    ['slow-names'],
     ['networks', '--only', 'idle-firewall,drains'],
     // Disks and clocks.
     ['faults', '--rounds', '2'],

@@ -1,6 +1,6 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { type Answers, encodeValue, type Request, RequestError } from '@holdfast/protocol';
+import { type Answers, encodeValue, isUnfinished, type Request, RequestError } from '@holdfast/protocol';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { clientOf, closeAll, type FakeNode, startNode } from './fake-node.ts';
 
@@ -235,6 +235,7 @@ describe('bulk deletion', () => {
     const client = clientOf([node]);
     await assert.rejects(client.deleteMatching({ prefix: 's' }), { code: 'TIMEOUT', message: /NO_SPACE.*so far: 10/ });
     await assert.rejects(client.delete(['a', 'b']), { code: 'TIMEOUT', message: /so far: 1/ });
+    await assert.rejects(client.delete(['a', 'b']), ({ failure }: RequestError) => isUnfinished(failure));
     await assert.rejects(client.delete(['a']), { code: 'NO_SPACE' });
   });
 
