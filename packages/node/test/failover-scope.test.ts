@@ -42,7 +42,7 @@ describe('a query of a scoped token, while the node forwards to a peer', () => {
 
     const checked = new Set<string>();
     for (const query of fc.sample(anyQuery, { numRuns: 2_000, seed: 1 })) {
-      if (definitionOf(query.type).keys !== 'filter' || !('filter' in query)) continue;
+      if (Reflect.get(definitionOf(query.type), 'keys') !== 'filter' || !('filter' in query)) continue;
       const filter = narrowToScope({ prefix: 'shop:', db: 5 }, { ...query.filter, prefix: '' });
       const narrowed = { ...query, filter } as Query;
       failover.submitQuery(narrowed, 1_000, caller, 0);
