@@ -34,11 +34,12 @@ describeInBrowser('a first login', function (browser) {
     const [port, httpPort, redisPort] = [await freeRange(), await freeRange(), await freeRange()];
     const [proxyPort, applicationPort] = [await freePort(), await freePort()];
     ports = {
+      // This comes first, because it would also match a free port that begins with 3000.
+      ':3000': `:${applicationPort}`,
       ':7400': `:${port}`,
       ':7401': `:${port + 1}`,
       ':7402': `:${port + 2}`,
       ':6379': `:${proxyPort}`,
-      ':3000': `:${applicationPort}`,
     };
     devFlags = `--port ${port} --http-port ${httpPort} --redis-port ${redisPort} --proxy-port ${proxyPort}`;
     env = {
