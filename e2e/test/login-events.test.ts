@@ -7,8 +7,8 @@ import { until } from '../../test-kit/src/waiting.ts';
 
 const page = readFileSync(new URL('../../docs/using/events.md', import.meta.url), 'utf8');
 const recipe = /```js\n(export async function followLogins.*?)```/s.exec(page)?.[1] ?? assert.fail();
-/** The page's example of the argument `prefix`, for the package's prefix `shop:`. */
-const example: string = JSON.parse(`"${/`'(\S*shop:login:d)'`/.exec(page)?.[1] ?? assert.fail()}"`);
+/** The page's example of the argument `prefix`, for the package's prefix `shop:` in database 1. */
+const example: string = JSON.parse(`"${/`'(\S+shop:login:d)'`/.exec(page)?.[1] ?? assert.fail()}"`);
 
 describe('docs/using/events.md: followLogins', function () {
   this.timeout(60_000);
