@@ -140,7 +140,7 @@ final class Guards
 
             return $response;
         } finally {
-            [$this->request, $this->loggedOut] = [$outer, []];
+            [$this->request, $this->loggedOut] = [$outer, $outer === null ? [] : $this->loggedOut];
         }
     }
 

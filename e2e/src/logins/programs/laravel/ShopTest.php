@@ -351,6 +351,20 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         $this->assertNull($this->visit('laptop', '/')['user']);
     }
 
+    public function testPasswordChangeAfterALogoutAndAnInnerRequest(): void
+    {
+        Route::get('/an/inner/request', fn () => '')->middleware('web');
+        Route::get('/log/out/and/change', function () {
+            $user = Auth::user();
+            Auth::logout();
+            Route::dispatch(Illuminate\Http\Request::create('/an/inner/request'));
+            $user->update(['password' => bcrypt('secret')]);
+        })->middleware('web');
+        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+        $this->visit('desk', '/log/out/and/change')->assertOk();
+        $this->assertNull($this->visit('laptop', '/')['user']);
+    }
+
     public function testPasswordChangeOfTheValidatedUser(): void
     {
         Route::get('/validate/and/change', function () {
