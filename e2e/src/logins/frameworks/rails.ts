@@ -35,7 +35,8 @@ async function installGem(suite: RubySuite, workspace: Workspace): Promise<void>
       '../holdfast/integrations/rails': `vendor/${file.replace(/\.gem$/, '')}`,
     });
   }
-  const others = ['activerecord', 'devise', 'puma', 'sqlite3'].map((name) => `gem '${name}', require: false\n`);
+  const gems = ['actioncable', 'activerecord', 'devise', 'puma', 'sqlite3'];
+  const others = gems.map((name) => `gem '${name}', require: false\n`);
   await writeFile(join(shared, 'Gemfile'), others.join('') + line);
   await run([...command('bundle'), 'install', '--local']);
 }
