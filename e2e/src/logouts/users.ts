@@ -96,7 +96,10 @@ export async function hasWindow(pair: Pair, { client, redis }: Holdfast): Promis
   return isOpen;
 }
 
-/** The median of the log entries that a page costs. A mean would include the bursts that expiries and their listeners write. */
+/**
+ * The log entries that a page costs, as their lower quartile. Expiries, their listeners and the nodes' periodic entries add to some
+ * pages, and to most on a slow machine. The minimum would be too low if a framework saves after its response.
+ */
 export async function writesPerPage({ first }: Pair, { client }: Holdfast): Promise<number> {
   const [jar, pages] = [await logIn(first), 20];
   await first.read(jar);
@@ -107,7 +110,7 @@ export async function writesPerPage({ first }: Pair, { client }: Holdfast): Prom
     entries.push(after - before);
     before = after;
   }
-  return entries.sort((left, right) => left - right)[pages / 2] ?? assert.fail();
+  return entries.sort((left, right) => left - right)[pages / 4] ?? assert.fail();
 }
 
 /** One user logs in on many devices at once, in waves. Resolves to the number of usable sessions after each wave, and at the end. */
