@@ -9,7 +9,7 @@ const CHAIN = 'LoginChain';
 const CHECK = 'return number("SESSION.CHECK", List.of(keyOf(login), login.user()), options) != 0;';
 
 export const springRemovals: readonly Removal[] = [
-  removal('rule-1', 'the secret of a remembered login', LOGINS, 'if (isRemembered) return', 'if (false) return'),
+  removal('rule-1', 'the secret of a remembered login', LOGINS, 'chain.admits(Login.withoutSecret(user))', 'true'),
   removal(
     'rule-2',
     'emptying a refused session',
