@@ -186,7 +186,8 @@ public class Shop implements ErrorController {
   void streamed(HttpServletRequest request, HttpServletResponse response, @PathVariable String name)
       throws IOException {
     save(authenticated(account(name)), request, response);
-    response.getWriter().append("first").flush();
+    response.getWriter().write("first");
+    response.getWriter().flush();
     response.getWriter().append("last");
   }
 
