@@ -213,7 +213,8 @@ abstract class SessionLogins
         if (in_array(false, $existed, true)) {
             $this->ended = $chain;
         }
-        [$this->chain, $this->suspended, $this->authenticatedAt] = [[], [], 0];
+        // A request that is dispatched within this one loads the stored session, which still has the login.
+        [$this->chain, $this->suspended, $this->authenticatedAt, $this->checked] = [[], [], 0, []];
     }
 
     /**

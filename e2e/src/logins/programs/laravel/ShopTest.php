@@ -354,15 +354,19 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
     public function testPasswordChangeAfterALogoutAndAnInnerRequest(): void
     {
         Route::get('/an/inner/request', fn () => '')->middleware('web');
-        Route::get('/log/out/and/change', function () {
+        Route::get('/log/out/and/{cookies}', function (string $cookies) {
             $user = Auth::user();
             Auth::logout();
-            Route::dispatch(Illuminate\Http\Request::create('/an/inner/request'));
+            $jar = $cookies === 'cookies' ? $this->jars['desk'] : [];
+            Route::dispatch(Illuminate\Http\Request::create('/an/inner/request', 'GET', [], $jar));
             $user->update(['password' => bcrypt('secret')]);
         })->middleware('web');
-        foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
-        $this->visit('desk', '/log/out/and/change')->assertOk();
-        $this->assertNull($this->visit('laptop', '/')['user']);
+        foreach (['no-cookies', 'cookies'] as $cookies) {
+            foreach (['desk', 'laptop'] as $browser) $this->visit($browser, '/login/ann?password=secret');
+            $this->visit('desk', "/log/out/and/$cookies")->assertOk();
+            $this->assertSame([], app(Holdfast\Laravel\Guards::class)->loggedOutUsers());
+            $this->assertNull($this->visit('laptop', '/')['user'], $cookies);
+        }
     }
 
     public function testPasswordChangeOfTheValidatedUser(): void
