@@ -66,12 +66,6 @@ export async function failover(site: Site, rounds: number): Promise<string> {
   return `no cookie works in ${total} of ${total} rounds, with ${kills} kills of the leader`;
 }
 
-/** A server aborts the body if a command fails after the headers were sent. The browser may then have seen a success. */
-function asSuccessIfAborted(error: Error): Pick<Reply, 'status'> {
-  if (error.message !== 'aborted') throw error;
-  return { status: 200 };
-}
-
 /** Fails each command of a login, and then of a page, in turn. This is how an outage begins or ends during a request. */
 export async function failedCommand(site: Site): Promise<string> {
   await using app = await (await site.spawn(({ logins }) => ({ SESSIONS_URL: logins }))).listening();
@@ -82,7 +76,11 @@ export async function failedCommand(site: Site): Promise<string> {
       ([name = '']) => !handshakeCommands.includes(name) && ++count === position,
       true,
     );
-    const { status } = await send().catch(asSuccessIfAborted);
+    const { status } = await send().catch((error: Error) => {
+      // A server aborts the body if a command fails after the headers were sent. The browser may have seen a success.
+      if (error.message !== 'aborted' || watch.commands.length === 0) throw error;
+      return { status: 200 };
+    });
     return watch.commands[0] && { status, what: `command ${position}, ${watch.commands[0][0]},` };
   };
 
