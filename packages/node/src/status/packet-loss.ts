@@ -4,8 +4,8 @@
  *
  * After a write has timed out, node A exchanges a large message with each other member. A starts to refuse requests if
  * the exchange keeps failing with all of them, and some member B confirms that it works between B and C. Since B and C
- * stay in service, neither overload nor the loss of all large packets can take every node out. If every link loses only
- * most of them, each node can get a lucky confirmation, and all can briefly refuse requests.
+ * stay in service, a fault that fails every exchange takes no node out. If only most exchanges fail on every link, each
+ * node can get a lucky confirmation, and all can briefly refuse requests.
  */
 import type { Clock, Logger, Timer } from '@holdfast/base';
 import type { Meters } from '@holdfast/monitoring';
