@@ -325,13 +325,13 @@ abstract class SessionLogins
         $reason = $login->secret === null ? 'it is from before the package was installed' : 'it has ended or expired';
         $user = json_encode($login->user, JSON_INVALID_UTF8_SUBSTITUTE);
         $this->logger->warning("Holdfast: refused a login of user $user: $reason.");
-        $this->ended = $this->chain;
+        $this->ended = $this->chain ?: $this->ended;
         $this->forget();
     }
 
     private function forget(): void
     {
-        [$this->chain, $this->suspended, $this->authenticatedAt] = [[], [], 0];
+        [$this->chain, $this->suspended, $this->authenticatedAt, $this->checked] = [[], [], 0, []];
         $this->clear();
     }
 }

@@ -369,6 +369,32 @@ class ShopTest extends Illuminate\Foundation\Testing\TestCase
         }
     }
 
+    public function testAnInnerRequestDoesNotLetARevokedLoginReturn(): void
+    {
+        Route::get('/an/inner/request', fn () => '')->middleware('web');
+        Route::get('/log/out/and/in', function () {
+            app(Holdfast\Laravel\Guards::class)->records('web')->endAll('1'); // as an administrator would, meanwhile
+            Auth::logout();
+            Route::dispatch(Illuminate\Http\Request::create('/an/inner/request', 'GET', [], $this->jars['desk']));
+            Auth::loginUsingId(1);
+        })->middleware('web');
+        $this->visit('desk', '/login/ann?password=secret');
+        $this->visit('desk', '/log/out/and/in')->assertOk();
+        $this->assertNull($this->visit('desk', '/')['user']);
+    }
+
+    public function testAnInnerRequestSeesThatTheOuterOneEndedItsLogin(): void
+    {
+        Route::get('/an/inner/request', fn () => ['user' => Auth::id()])->middleware('web');
+        Route::get('/end/all/and/ask', function () {
+            Logins::endAll(Auth::user());
+
+            return app()->handle(Illuminate\Http\Request::create('/an/inner/request', 'GET', [], $this->jars['desk']));
+        })->middleware('web');
+        $this->visit('desk', '/login/ann?password=secret&remember=1');
+        $this->assertNull($this->visit('desk', '/end/all/and/ask')->assertOk()['user']);
+    }
+
     public function testPasswordChangeOfTheValidatedUser(): void
     {
         Route::get('/validate/and/change', function () {
