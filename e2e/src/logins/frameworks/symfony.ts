@@ -7,6 +7,8 @@ import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackag
 import * as own from './symfony-cases.ts';
 import * as firewalls from './symfony-firewall-cases.ts';
 
+const TOO_NEW = "the previous release's bundle does not install on Symfony 8";
+
 /** @param query selects the client. The manual's block for cluster mode has it already. */
 function variant(suite: PhpSuite, query = ''): Variant {
   const isCluster = query.includes('cluster');
@@ -52,7 +54,10 @@ function variant(suite: PhpSuite, query = ''): Variant {
     ],
     cookies: { session: 'PHPSESSID', login: 'holdfast_login_main' },
     isCluster,
-    notApplicable: { 'odd-user': "Symfony's identifiers are always text" },
+    notApplicable: {
+      'odd-user': "Symfony's identifiers are always text",
+      ...(suite === symfony8Php && { 'previous-release': TOO_NEW, 'firewalls-previous-release': TOO_NEW }),
+    },
     ownCases: {
       'firewalls-impersonation': { run: firewalls.impersonation },
       'firewalls-independent': { run: firewalls.independentLogins },
