@@ -221,9 +221,9 @@ export class MessageFeed {
   }
 
   async #readPage(stream: Stream): Promise<void> {
-    const { clock } = this.#ports;
-    const ageMs = Math.floor(clock.monotonicMs() - (this.#currentAtMs ?? 0));
-    const subscribed = { publisher: SUBSCRIBED_MS, number: Math.ceil(clock.monotonicMs() - this.#subscribedAtMs) };
+    const sentAtMs = this.#ports.clock.monotonicMs();
+    const ageMs = Math.floor(sentAtMs - (this.#currentAtMs ?? 0));
+    const subscribed = { publisher: SUBSCRIBED_MS, number: Math.ceil(sentAtMs - this.#subscribedAtMs) };
     const from = stream.mustResume ? { ageMs, offsets: [...this.#offsets.ids, subscribed] } : null;
     const query = { type: 'redis-stream-read', stream: stream.id, waitMs: WAIT_MS, from } as const;
     const timeoutMs = WAIT_MS + this.#upstream.timeoutMs;
@@ -231,7 +231,8 @@ export class MessageFeed {
     if (stream !== this.#stream || page.number !== stream.nextNumber) return this.#end(stream);
     stream.nextNumber += 1;
     stream.mustResume = false;
-    this.#currentAtMs = clock.monotonicMs();
+    // The page may have waited for long in the network, or in the socket of a paused proxy.
+    this.#currentAtMs = sentAtMs;
     for (const id of page.offsets) this.#offsets.advance(id);
     if (page.hasGap) this.#ports.onGap('a node has failed, or the proxy has fallen too far behind');
     const count = stream.held.push(...page.messages) - page.incomplete;

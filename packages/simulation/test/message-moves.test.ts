@@ -154,6 +154,22 @@ describe('messages through a proxy that changes nodes', () => {
     });
   }
 
+  it('count a gap if all nodes restart while the proxy is paused with an unread page', async () => {
+    const proxy = await proxyOf(follower);
+    const messages = await subscribe(proxy);
+    proxy.incarnation?.pause();
+    for (const message of ['unread', 'lost']) await send(follower.machine, 'PUBLISH', 'news', message);
+    await cluster.run(100);
+    const nodes = [...cluster.live];
+    for (const { machine } of nodes) machine.crash();
+    for (const node of nodes) await cluster.boot(node);
+    await cluster.converge();
+    await cluster.run(5_000);
+    proxy.incarnation?.resume();
+    await cluster.run(5_000);
+    assert.deepEqual([messages, proxy.counters?.messageGaps], [['unread'], 1]);
+  });
+
   it('count no gap if a node that has messages to forward restarts beside a slow peer', async () => {
     const sent = ['first', 'second'];
     const other = cluster.followers[1] ?? assert.fail();
