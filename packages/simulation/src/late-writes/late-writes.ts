@@ -1,5 +1,5 @@
 import { Requester, rootPrincipal, Sender } from '@holdfast/frontend';
-import { QUICK_WRITE_BYTES_MAX } from '@holdfast/protocol';
+import { QUICK_WRITE_BYTES_MAX, timeouts } from '@holdfast/protocol';
 import type { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
 import { WALL_START_MS } from '../cluster/machine-clock.ts';
@@ -52,6 +52,8 @@ export class LateWrites implements Scenario {
   readonly #closedAtMs = new Map<string, number>();
   /** What each client that has logged out did, for the report. */
   readonly #loggedOut = new Map<string, string>();
+  /** The sessions whose save was in one of the manual's remaining races, and so may return. */
+  readonly #racing = new Set<string>();
   #isProxyCut = false;
   #isOver = false;
 
@@ -97,7 +99,8 @@ export class LateWrites implements Scenario {
     };
     for (const [id, history] of this.#loggedOut) {
       const atMs = await createdAtMs(id);
-      if (atMs !== undefined) throw new Violation('no late write', `${id} returned at ${atMs} ms after: ${history}`);
+      if (atMs !== undefined && !this.#racing.has(id))
+        throw new Violation('no late write', `${id} returned at ${atMs} ms after: ${history}`);
     }
     // Check that no abandoned write was logged too late. Clock jumps distort creation times, so skip runs with them.
     for (const [id, closedAtMs] of profile.faults.has('clock-jump') ? [] : this.#closedAtMs) {
@@ -311,7 +314,7 @@ export class LateWrites implements Scenario {
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
     const token = ownerOf(this.#world, id);
-    if (token !== undefined) void redis.send('AUTH', token);
+    if (token !== undefined) this.#noteRace(id, redis.send('AUTH', token));
     const set = ['SET', id, 'ann'];
     const saves = [
       [set],
@@ -330,6 +333,17 @@ export class LateWrites implements Scenario {
     const isDone = (value: Resp): boolean =>
       value instanceof Error ? value.message.startsWith('WRONGTYPE') : value !== undefined;
     return { acknowledged: reply.then(isDone), close: redis.end };
+  }
+
+  /**
+   * A slow AUTH is progress on a pipeline, after which the client's close looks prompt. The save behind it is then
+   * proposed again if a leader has dropped it, as one does whose queue has a lowered limit.
+   */
+  #noteRace(id: string, authReply: Promise<Resp>): void {
+    const { scheduler, profile } = this.#world;
+    if (!('replica.heldBytesMax' in profile.thresholds)) return;
+    const slowAfterMs = scheduler.nowMs + TIMEOUT_MS - timeouts.gaveUpMs;
+    void authReply.then((reply) => reply === 'OK' && scheduler.nowMs > slowAfterMs && this.#racing.add(id));
   }
 
   /**
