@@ -137,6 +137,8 @@ async function fixedExpiry(site: Site): Promise<void> {
   const firstEndMs = await endMs();
   await setTimeout(TIMEOUT_MS / 50);
   assert.equal(await app.user(browser), ann.name);
+  // A check that moves the expiry may do so after its reply.
+  await setTimeout(TIMEOUT_MS / 100);
   assert.equal(await endMs(), firstEndMs, "a page moved the record's expiry, but not the session's");
   await app.call(browser, 'keep/book');
   assert.ok((await site.redis.pttl(key)) > 86_400_000, 'the record expires before its saved session');
