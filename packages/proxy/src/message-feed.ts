@@ -221,7 +221,8 @@ export class MessageFeed {
   }
 
   async #readPage(stream: Stream): Promise<void> {
-    const sentAtMs = this.#ports.clock.monotonicMs();
+    const { clock } = this.#ports;
+    const sentAtMs = clock.monotonicMs();
     const ageMs = Math.floor(sentAtMs - (this.#currentAtMs ?? 0));
     const subscribed = { publisher: SUBSCRIBED_MS, number: Math.ceil(sentAtMs - this.#subscribedAtMs) };
     const from = stream.mustResume ? { ageMs, offsets: [...this.#offsets.ids, subscribed] } : null;
@@ -231,8 +232,10 @@ export class MessageFeed {
     if (stream !== this.#stream || page.number !== stream.nextNumber) return this.#end(stream);
     stream.nextNumber += 1;
     stream.mustResume = false;
-    // The page may have waited for long in the network, or in the socket of a paused proxy.
-    this.#currentAtMs = sentAtMs;
+    // The page may have waited for long in the network, or in the socket of a paused proxy. So it is dated by the
+    // earliest time at which the node can have sent it. For an empty page, that is the end of the long poll.
+    const madeAtMs = sentAtMs + (page.messages.length === 0 ? WAIT_MS : 0);
+    this.#currentAtMs = Math.min(madeAtMs, clock.monotonicMs());
     for (const id of page.offsets) this.#offsets.advance(id);
     if (page.hasGap) this.#ports.onGap('a node has failed, or the proxy has fallen too far behind');
     const count = stream.held.push(...page.messages) - page.incomplete;

@@ -170,6 +170,23 @@ describe('messages through a proxy that changes nodes', () => {
     assert.deepEqual([messages, proxy.counters?.messageGaps], [['unread'], 1]);
   });
 
+  it('count no gap for an idle subscriber if each node stops half a second after the last is ready', async () => {
+    const other = cluster.followers[1] ?? assert.fail();
+    const proxy = new ProxyMachine(cluster.world, 'p1', [follower.machine.hostAddress, other.machine.hostAddress]);
+    proxy.start();
+    await cluster.until(() => proxy.redisListener !== undefined);
+    await subscribe(proxy);
+    await cluster.run(500);
+    for (const node of [other, follower, other, follower]) {
+      await cluster.complete(node.machine.stop());
+      await cluster.boot(node);
+      await cluster.serve(node);
+      await cluster.run(500);
+    }
+    await cluster.run(2_000);
+    assert.equal(proxy.counters?.messageGaps, 0);
+  });
+
   it('count no gap if a node that has messages to forward restarts beside a slow peer', async () => {
     const sent = ['first', 'second'];
     const other = cluster.followers[1] ?? assert.fail();
