@@ -7,7 +7,7 @@ import type { FaultKind } from '../faults/kinds.ts';
 import { Violation } from '../invariants/violation.ts';
 import { ProxyMachine } from '../proxies/proxy-machine.ts';
 import { isProxy, type ProxyServer } from '../proxies/proxy-routes.ts';
-import type { Resp } from '../redis/resp-client.ts';
+import type { Resp, RespClient } from '../redis/resp-client.ts';
 import { connectRedis, type RedisServer } from '../redis/simulated-socket.ts';
 import { ownerOf, tenantPrefixes } from '../redis/tenants.ts';
 import { ClientProcess } from '../workload/native-client.ts';
@@ -314,7 +314,8 @@ export class LateWrites implements Scenario {
   #sendRedis(machine: RedisServer, id: string, action: 'save' | 'logout'): Sent {
     const redis = connectRedis(machine);
     const token = ownerOf(this.#world, id);
-    if (token !== undefined) this.#noteRace(id, redis.send('AUTH', token));
+    const authReply = token === undefined ? undefined : redis.send('AUTH', token);
+    if (authReply !== undefined && action === 'save') this.#noteRace(id, redis, authReply);
     const set = ['SET', id, 'ann'];
     const saves = [
       [set],
@@ -339,11 +340,13 @@ export class LateWrites implements Scenario {
    * A slow AUTH is progress on a pipeline, after which the client's close looks prompt. The save behind it is then
    * proposed again if a leader has dropped it, as one does whose queue has a lowered limit.
    */
-  #noteRace(id: string, authReply: Promise<Resp>): void {
+  #noteRace(id: string, redis: RespClient, authReply: Promise<Resp>): void {
     const { scheduler, profile } = this.#world;
     if (!('replica.heldBytesMax' in profile.thresholds)) return;
     const slowAfterMs = scheduler.nowMs + TIMEOUT_MS - timeouts.gaveUpMs;
-    void authReply.then((reply) => reply === 'OK' && scheduler.nowMs > slowAfterMs && this.#racing.add(id));
+    void authReply.then((reply) => {
+      if (reply === 'OK' && scheduler.nowMs > slowAfterMs && !redis.hasEnded) this.#racing.add(id);
+    });
   }
 
   /**
