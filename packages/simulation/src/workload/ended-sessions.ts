@@ -58,8 +58,11 @@ async function readAll({ scheduler }: World, machine: Machine, user: string | un
     if (machine.node === undefined) return { items, completeSince: Number.POSITIVE_INFINITY };
     const requester = new Requester(machine.node.requests, rootPrincipal('history'));
     const options = { limit: Math.min(limit, 10_000), cursor };
+    // The history of all users has an expired session only once it is removed, and some seeds turn the sweep off.
     const read: Promise<UserHistory> =
-      user === undefined ? requester.endedSessionsSince(0, options) : requester.endedSessions(user, options);
+      user === undefined
+        ? requester.cleanup().then(() => requester.endedSessionsSince(0, options))
+        : requester.endedSessions(user, options);
     const page = await read.catch((error) => {
       if (!isRequestError(error) || !isRetryable(error.failure)) throw error;
     });
