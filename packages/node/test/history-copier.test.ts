@@ -22,6 +22,8 @@ describe('the log line that says that the history was copied', () => {
   let oldest: SessionMachine;
   /** It lacks the first ending. */
   let newer: SessionMachine;
+  /** It lacks both endings, and runs the copier. */
+  let joined: SessionMachine;
   /** An undefined member refuses the query, as one of release 0.10.0 does. */
   let members: (SessionMachine | undefined)[];
 
@@ -32,7 +34,7 @@ describe('the log line that says that the history was copied', () => {
     newer = await joinedTo(oldest);
     driven.applyAll(20, logout('b'));
     newer.apply(driven.log.entries.at(-1) ?? assert.fail());
-    const joined = await joinedTo(oldest);
+    joined = await joinedTo(oldest);
     const query = async (nodeId: number, request: CopyRequest) => ({
       batch: (members[nodeId - 1] ?? assert.fail('the query is unknown')).history.batchFor(request),
     });
@@ -63,6 +65,12 @@ describe('the log line that says that the history was copied', () => {
   it('appears once it is known that no member has the rest', async () => {
     assert.equal(await reportsWith(undefined, newer), 0);
     assert.equal(await reportsWith(newer, newer), 1);
+  });
+
+  it('does not appear while a snapshot replaces the history, because the copy would be lost', async () => {
+    joined.history.handOver();
+    assert.equal(await reportsWith(oldest, newer), 0);
+    assert.ok(joined.history.hasGaps);
   });
 
   it('does not wait if no gap remains', async () => {

@@ -49,12 +49,13 @@ export class HistoryCopier {
     const history = this.#ports.history();
     const last = this.#lastAttempt?.history === history ? this.#lastAttempt : undefined;
     if (!history.hasGaps || (last !== undefined && clock.monotonicMs() < last.atMs + last.pauseMs)) return;
+    const isReplaced = (): boolean => history.isHandedOver || this.#ports.history() !== history;
     let haveAllAnswered = true;
     for (const nodeId of peers()) {
       try {
         this.#unreportedBatches += await history.fillGaps(async (request) => {
           const { batch } = await this.#ports.queries.query(nodeId, { kind: 'history-pages', ...request });
-          return this.#isClosed || this.#ports.history() !== history ? null : batch;
+          return this.#isClosed || isReplaced() ? null : batch;
         });
       } catch (error) {
         haveAllAnswered = false;
@@ -62,6 +63,7 @@ export class HistoryCopier {
         log('debug', 'failed to copy the history of ended sessions', { nodeId, problem: problemOf(error) });
       }
     }
+    if (isReplaced()) return;
     // An operator waits for this line before removing a member, and one that has not answered may have the rest.
     if (this.#unreportedBatches > 0 && (haveAllAnswered || !history.hasGaps)) {
       log('info', 'copied the history of ended sessions from other members');

@@ -48,6 +48,7 @@ export class SessionHistory {
   #sizeBytes = 0;
   #unwrittenBytes = 0;
   #hasUnsavedCopy = false;
+  #isHandedOver = false;
   readonly #periods: Periods;
   /** The keys of stored rows that the next checkpoint deletes. */
   #obsolete: Uint8Array[];
@@ -97,6 +98,11 @@ export class SessionHistory {
   /** Whether something was copied from another member since the last checkpoint. The log cannot replay that. */
   get hasUnsavedCopy(): boolean {
     return this.#hasUnsavedCopy;
+  }
+
+  /** Whether the machine of a snapshot has taken over the pages. Anything that is added here afterwards is lost. */
+  get isHandedOver(): boolean {
+    return this.#isHandedOver;
   }
 
   /** The endings up to this revision were erased or dropped, and are not copied back. */
@@ -181,6 +187,7 @@ export class SessionHistory {
   /** Passes the pages on to the machine that replaces this one with a snapshot. */
   handOver(): StoredHistory {
     this.#closePage();
+    this.#isHandedOver = true;
     const periods = new Periods(this.floorRevision, this.periods());
     return { limits: this.limits, periods, pages: [...this.#pages], unusable: [] };
   }
