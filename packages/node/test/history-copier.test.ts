@@ -26,6 +26,8 @@ describe('the log line that says that the history was copied', () => {
   let joined: SessionMachine;
   /** An undefined member refuses the query, as one of release 0.10.0 does. */
   let members: (SessionMachine | undefined)[];
+  let disconnected: number | undefined;
+  let onQuery: (nodeId: number) => void;
 
   beforeEach(async () => {
     const driven = await openAtVersion(sinceVersion.policies, { history });
@@ -35,9 +37,12 @@ describe('the log line that says that the history was copied', () => {
     driven.applyAll(20, logout('b'));
     newer.apply(driven.log.entries.at(-1) ?? assert.fail());
     joined = await joinedTo(oldest);
-    const query = async (nodeId: number, request: CopyRequest) => ({
-      batch: (members[nodeId - 1] ?? assert.fail('the query is unknown')).history.batchFor(request),
-    });
+    const query = async (nodeId: number, request: CopyRequest) => {
+      onQuery(nodeId);
+      return { batch: (members[nodeId - 1] ?? assert.fail('the query is unknown')).history.batchFor(request) };
+    };
+    disconnected = undefined;
+    onQuery = () => {};
     clock = new ManualClock();
     reports = 0;
     new HistoryCopier({
@@ -48,6 +53,7 @@ describe('the log line that says that the history was copied', () => {
       history: () => joined.history,
       queries: { query, handle: () => {} } as unknown as HistoryCopierPorts['queries'],
       peers: () => [1, 2],
+      isPeerConnected: (nodeId) => nodeId !== disconnected,
     }).start();
   });
 
@@ -62,6 +68,13 @@ describe('the log line that says that the history was copied', () => {
     assert.equal(await reportsWith(oldest, newer), 1);
   });
 
+  it('waits for a member that is disconnected, and may have the rest', async () => {
+    disconnected = 1;
+    assert.equal(await reportsWith(oldest, newer), 0);
+    disconnected = undefined;
+    assert.equal(await reportsWith(oldest, newer), 1);
+  });
+
   it('appears once it is known that no member has the rest', async () => {
     assert.equal(await reportsWith(undefined, newer), 0);
     assert.equal(await reportsWith(newer, newer), 1);
@@ -73,7 +86,19 @@ describe('the log line that says that the history was copied', () => {
     assert.ok(joined.history.hasGaps);
   });
 
-  it('does not wait if no gap remains', async () => {
+  it('does not appear if a snapshot begins to replace the history between two members', async () => {
+    onQuery = (nodeId) => {
+      if (nodeId === 2) joined.history.handOver();
+    };
+    assert.equal(await reportsWith(newer, oldest), 0);
+  });
+
+  it('does not wait for a refusing member if no gap remains', async () => {
     assert.equal(await reportsWith(undefined, oldest), 1);
+  });
+
+  it('does not wait for a disconnected member if no gap remains', async () => {
+    disconnected = 1;
+    assert.equal(await reportsWith(oldest, oldest), 1);
   });
 });

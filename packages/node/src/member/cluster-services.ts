@@ -97,7 +97,7 @@ export class ClusterServices {
     this.#historyCopier = new HistoryCopier({
       ...common,
       history: () => machine().history,
-      peers: () => network.connectedPeers(),
+      peers: () => network.peers(),
     });
     queries.handle('hashes-at', async ({ index }) => ({ shardHashes: await this.check.ownHashesAt(index) }));
     queries.handle('drain', ({ forMs }) => {

@@ -14,7 +14,9 @@ export interface HistoryCopierPorts {
   /** Installing a snapshot replaces the history by one with a new gap. */
   readonly history: () => SessionHistory;
   readonly queries: Pick<PeerQueries, 'query' | 'handle'>;
+  /** All other members, whether connected or not. */
   readonly peers: () => readonly NodeId[];
+  readonly isPeerConnected: (nodeId: NodeId) => boolean;
 }
 
 /**
@@ -45,13 +47,17 @@ export class HistoryCopier {
   }
 
   async #fillGaps(): Promise<void> {
-    const { clock, log, peers } = this.#ports;
+    const { clock, log, peers, isPeerConnected } = this.#ports;
     const history = this.#ports.history();
     const last = this.#lastAttempt?.history === history ? this.#lastAttempt : undefined;
     if (!history.hasGaps || (last !== undefined && clock.monotonicMs() < last.atMs + last.pauseMs)) return;
     const isReplaced = (): boolean => history.isHandedOver || this.#ports.history() !== history;
     let haveAllAnswered = true;
     for (const nodeId of peers()) {
+      if (!isPeerConnected(nodeId)) {
+        haveAllAnswered = false;
+        continue;
+      }
       try {
         this.#unreportedBatches += await history.fillGaps(async (request) => {
           const { batch } = await this.#ports.queries.query(nodeId, { kind: 'history-pages', ...request });
