@@ -11,3 +11,16 @@ describe("the model's name for a deletion of a user's keys", () => {
     assert.notEqual(nameOf('b/1'), nameOf('b/'));
   });
 });
+
+describe("the name of a change of a session's user, with a limit", () => {
+  const name = (scope?: { prefix: string; db: number }) =>
+    nameOfCommand({ type: 'set-user', id: 'a/9', user: 'bob', userLimit: { sessions: 2, whenFull: 'reject' } }, scope);
+
+  it('is the same if a node has added the whole database as its scope', () => {
+    assert.equal(name({ prefix: '', db: 0 }), name());
+  });
+
+  it("differs under a token's prefix, which narrows the limit", () => {
+    assert.notEqual(name({ prefix: 'a/', db: 0 }), name());
+  });
+});

@@ -139,7 +139,9 @@ export function nameOfCommand(command: Command, scope?: Scope): string {
   const isWider = command.type === 'revoke-keys' && scope?.prefix.startsWith(command.prefix) === true;
   const named = command.type === 'txn' ? withoutEvictions(command) : command;
   const body = encodeCommandBody(isWider ? { ...command, prefix: scope.prefix } : named);
-  const isScoped = scope !== undefined && affectedUsers(named as never).length > 0;
+  // The limit of `set-user` covers one database, which a node may log as its scope although the token has none.
+  const isWholeDatabase = command.type === 'set-user' && scope?.prefix === '';
+  const isScoped = scope !== undefined && !isWholeDatabase && affectedUsers(named as never).length > 0;
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
 }
