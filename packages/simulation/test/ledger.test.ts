@@ -20,7 +20,8 @@ describe("the name of a change of a session's user, with a limit", () => {
     assert.equal(name({ prefix: '', db: 0 }), name());
   });
 
-  it("differs under a token's prefix, which narrows the limit", () => {
+  it('differs under a scope that narrows the limit', () => {
     assert.notEqual(name({ prefix: 'a/', db: 0 }), name());
+    assert.notEqual(name({ prefix: '', db: 7 }), name());
   });
 });

@@ -3,6 +3,7 @@ import {
   type Actor,
   affectedUsers,
   type Command,
+  databaseOf,
   decodeCommandBody,
   type ExecuteCommand,
   encodeCommandBody,
@@ -140,7 +141,7 @@ export function nameOfCommand(command: Command, scope?: Scope): string {
   const named = command.type === 'txn' ? withoutEvictions(command) : command;
   const body = encodeCommandBody(isWider ? { ...command, prefix: scope.prefix } : named);
   // The limit of `set-user` covers one database, which a node may log as its scope although the token has none.
-  const isWholeDatabase = command.type === 'set-user' && scope?.prefix === '';
+  const isWholeDatabase = command.type === 'set-user' && scope?.prefix === '' && scope.db === databaseOf(command.id);
   const isScoped = scope !== undefined && !isWholeDatabase && affectedUsers(named as never).length > 0;
   const text = Buffer.from(body.buffer, body.byteOffset, body.length).toString('latin1');
   return `${command.type} ${isScoped ? `${scope.db}:${scope.prefix}` : ''} ${text}`;
