@@ -1,6 +1,8 @@
 /** A raw connection, which sends and returns bytes without parsing them. */
 import { connect, type Socket } from 'node:net';
 
+const WAIT_MS_MAX = 30_000;
+
 export class Wire {
   readonly #socket: Socket;
   #received = '';
@@ -20,10 +22,10 @@ export class Wire {
     this.#socket.on('error', () => {});
   }
 
-  /** Sends text, and resolves to the received bytes once they end with `end`. */
+  /** Sends text, and resolves to all received bytes once they contain `end`, which a push may follow. */
   async send(text: string, end: string): Promise<string> {
     this.#socket.write(text);
-    while (!this.#received.endsWith(end) && !this.#isClosed) await this.#change();
+    await this.#until(JSON.stringify(end), () => this.#received.includes(end) || this.#isClosed);
     const received = this.#received;
     this.#received = '';
     return received;
@@ -42,7 +44,7 @@ export class Wire {
 
   /** Resolves to the remaining input when the server closes. */
   async rest(): Promise<string> {
-    while (!this.#isClosed) await this.#change();
+    await this.#until('the close', () => this.#isClosed);
     return this.#received;
   }
 
@@ -50,9 +52,17 @@ export class Wire {
     this.#socket.destroy();
   }
 
-  #change(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#changed = resolve;
+  #until(what: string, isDone: () => boolean): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        reject(new Error(`waited in vain for ${what}, and received ${JSON.stringify(this.#received.slice(-1_000))}`));
+      }, WAIT_MS_MAX);
+      this.#changed = () => {
+        if (!isDone()) return;
+        clearTimeout(timer);
+        resolve();
+      };
+      this.#changed();
     });
   }
 }

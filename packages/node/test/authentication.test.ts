@@ -111,7 +111,7 @@ describe('authentication on every listener', () => {
 
   it('does not carry subscriptions over to another token', async () => {
     const wire = keep(new Wire(strict.port));
-    await wire.send(`HELLO 3 AUTH default ${await create('first')}\r\nSUBSCRIBE news\r\n`, ':1\r\n');
+    await wire.send(`HELLO 3 AUTH default ${await create('first')}\r\nSUBSCRIBE news\r\n`, 'news\r\n:1\r\n');
     await wire.send(`AUTH ${await create('second', 'monitor')}\r\n`, '+OK\r\n');
     assert.match(await redis(strict.port, `AUTH ${root}`, 'PUBLISH news x'), /:0/);
   });

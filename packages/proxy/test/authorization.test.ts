@@ -51,7 +51,7 @@ describe('the rights of a caller at a proxy', () => {
   it('follow a subscriber that changes its token', async () => {
     const [first, second] = [await cluster.createToken('first'), await cluster.createToken('second')];
     const wire = new Wire(proxy.port);
-    await wire.send(`hello 3 auth default ${first}\r\nsubscribe rotated\r\n`, ':1\r\n');
+    await wire.send(`hello 3 auth default ${first}\r\nsubscribe rotated\r\n`, 'rotated\r\n:1\r\n');
     await wire.send(`auth ${second}\r\n`, '+OK\r\n');
     await cluster.root.execute({ type: 'revoke-token', name: 'first' });
     await until('only the new token subscribes', async () => (await cluster.direct().publish('rotated', 'x')) === 1);

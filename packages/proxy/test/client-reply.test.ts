@@ -48,7 +48,9 @@ describe('CLIENT REPLY', () => {
         await redis.set('cached', 'new');
         assert.match(await wire.send('', 'cached\r\n'), /^>2\r\n\$10\r\ninvalidate/);
         await redis.rpush('jobs', 'one');
-        assert.equal(await wire.send('CLIENT REPLY ON\r\nLLEN jobs\r\n', ':0\r\n'), '+OK\r\n:0\r\n');
+        const replies = await wire.send('CLIENT REPLY ON\r\nLLEN jobs\r\n', ':0\r\n');
+        // LLEN tracks the list, so the pop can still invalidate it.
+        assert.equal(replies.replaceAll('>2\r\n$10\r\ninvalidate\r\n*1\r\n$4\r\njobs\r\n', ''), '+OK\r\n:0\r\n');
       });
 
       it('executes the writes of a client that sends them without replies, and closes', async () => {
