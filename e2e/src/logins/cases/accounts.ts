@@ -43,8 +43,6 @@ export async function authenticatedChanges(site: Site): Promise<void> {
   await site.assertIn(desk, ann, 'an impersonation with a password field failed');
   await site.deleteUser(admin);
   await site.assertOut(desk, 'an impersonation with a password field outlived its administrator');
-  // The record of that impersonation admits nobody, but stays until it expires.
-  await site.deleteUser(ann);
 
   const till = await first.addDevice(admin);
   await second.call(till, `impersonate/${ann.name}`);

@@ -4,6 +4,7 @@ import * as accounts from './accounts.ts';
 import * as devices from './devices.ts';
 import * as differences from './differences.ts';
 import * as endings from './endings.ts';
+import * as impersonations from './impersonations.ts';
 import * as outages from './outages.ts';
 import { detailsOfPage, pageOfDevices } from './page.ts';
 import * as pending from './pending.ts';
@@ -57,6 +58,9 @@ const cases: Readonly<Record<CaseName, Case>> = {
   'own-device': { run: differences.endingOwnDevice, needs: 'tap' },
   return: { run: differences.returnIsUnconfirmed },
   'impersonated-transition': { run: differences.impersonationSparesEarlierLogins },
+  'impersonation-address': { run: impersonations.onlyTheLastRecordGetsAddresses, needs: 'tap' },
+  'refused-impersonation': { run: impersonations.refusalEndsLaterRecords },
+  'abandoned-impersonation': { run: impersonations.abandonedSessionIsEmptied },
   'header-text': { run: differences.headersAreUtf8 },
   'two-applications': { run: devices.twoApplications },
   devices: { run: devices.listOfDevices },

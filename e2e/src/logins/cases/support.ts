@@ -5,7 +5,7 @@ import type { Account, App } from '../app.ts';
 import { Browser } from '../browser.ts';
 import type { Site } from '../site.ts';
 
-const [HOME, CAFE] = ['192.0.2.7', '2001:db8::7'];
+export const [HOME, CAFE] = ['192.0.2.7', '2001:db8::7'];
 
 export async function reasons(site: Site): Promise<void> {
   const [app] = await site.pair();
@@ -40,7 +40,7 @@ export async function reasons(site: Site): Promise<void> {
 }
 
 /** A browser at this address, with another one's cookies. */
-function at(address: string, original = new Browser()): Browser {
+export function at(address: string, original = new Browser()): Browser {
   const browser = new Browser({ ...original.headers, 'x-forwarded-for': address });
   for (const [name, value] of original.cookies) browser.cookies.set(name, value);
   return browser;

@@ -1,0 +1,50 @@
+/** What an impersonation leaves behind, in the lists of devices and in the session. */
+import assert from 'node:assert/strict';
+import { until } from '../../../../test-kit/src/waiting.ts';
+import type { Browser } from '../browser.ts';
+import type { Site } from '../site.ts';
+import { at, CAFE, HOME } from './support.ts';
+
+/** A package cannot tell an impersonation from Bob's unmarked login on Ann's browser, so Ann must not see where it goes. */
+export async function onlyTheLastRecordGetsAddresses(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [ann, bob] = [await first.register(), await first.register('bob')];
+  const browser = await first.addDevice(ann, {}, at(HOME));
+  await first.call(browser, `impersonate/${bob.name}`);
+  using watch = site.watch(ann);
+  assert.equal(await second.user(at(CAFE, browser)), bob.name);
+  await until("Bob's address is listed", async () => (await first.listOf(bob))[0]?.addresses.includes(CAFE));
+  assert.ok(!watch.commands.flat().includes(CAFE), "Bob's address was sent with Ann's record");
+}
+
+export async function refusalEndsLaterRecords(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [admin, ann] = [await first.register('admin'), await first.register()];
+  const [desk, laptop] = [await first.addDevice(admin), await first.addDevice(ann)];
+  const keys = await site.keys(ann);
+  await first.call(desk, `impersonate/${ann.name}`);
+  await site.deleteUser(admin);
+  assert.equal(await second.user(desk), null, 'an impersonation outlived its administrator');
+  assert.deepEqual(await site.keys(ann), keys, "a refused impersonation stayed in its target's list");
+  await site.assertIn(laptop, ann, "a refused impersonation ended its target's own device");
+}
+
+/** The cart stands for the administrator's ID, which a hand-written way back would log in again without any record. */
+export async function abandonedSessionIsEmptied(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [admin, ann, bob] = [await first.register('admin'), await first.register(), await first.register('bob')];
+  const endings: Record<string, [end: (desk: Browser) => Promise<unknown>, user: string | null]> = {
+    'a logout': [(desk) => second.call(desk, 'logout'), null],
+    'a login with a password': [(desk) => second.logIn(bob, {}, desk), bob.name],
+    'single sign-on': [(desk) => second.call(desk, `sso/${bob.name}`), bob.name],
+  };
+  for (const [how, [end, user]] of Object.entries(endings)) {
+    const desk = await first.addDevice(admin);
+    await first.call(desk, `impersonate/${ann.name}`);
+    await first.call(desk, 'keep/way-back');
+    await end(desk);
+    const page = await first.page(desk);
+    assert.equal(page.user ?? null, user, `${how} during an impersonation failed`);
+    assert.equal(page.cart ?? null, null, `an impersonation's session outlived ${how}`);
+  }
+}
