@@ -1,6 +1,6 @@
 # Build from the root of the repository:
 #
-#   docker build -f deploy/Dockerfile -t holdfast:0.11.0 .
+#   docker build -f deploy/Dockerfile -t holdfast:0.12.0 .
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /source
@@ -20,7 +20,7 @@ COPY --from=build /usr/local/LICENSE /usr/share/doc/node/LICENSE
 FROM base
 LABEL org.opencontainers.image.title="Holdfast" \
   org.opencontainers.image.description="Keeps the sessions of web applications on a small cluster" \
-  org.opencontainers.image.version="0.11.0" \
+  org.opencontainers.image.version="0.12.0" \
   org.opencontainers.image.licenses="MIT"
 
 COPY --from=build /usr/local/bin/node /usr/local/bin/node

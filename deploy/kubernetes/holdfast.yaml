@@ -128,7 +128,7 @@ spec:
               app.kubernetes.io/name: holdfast
       containers:
         - name: holdfast
-          image: holdfast:0.11.0
+          image: holdfast:0.12.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

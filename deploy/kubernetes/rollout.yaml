@@ -367,7 +367,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: rollout
-          image: holdfast:0.11.0
+          image: holdfast:0.12.0
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false

@@ -73,7 +73,7 @@ describe('the Helm chart', function () {
       [{ fullnameOverride: 'a'.repeat(53) }, /longer than the 52 characters/],
       [{ fullnameOverride: 'my.shop' }, /my\.shop is not a valid name for a Service/],
       [{ fullnameOverride: '1shop' }, /1shop is not a valid name for a Service/],
-      [{ image: { repository: 'example/holdfast:0.11.0' } }, /move it to image\.tag/],
+      [{ image: { repository: 'example/holdfast:0.12.0' } }, /move it to image\.tag/],
       [{ tls: { existingSecret: 'a' } }, /no effect without tls\.enabled/],
       [{ encryption: { existingSecret: 'a' } }, /no effect without encryption\.enabled/],
       [{ backup: { existingClaim: 'a' } }, /no effect without backup\.enabled/],
@@ -121,7 +121,7 @@ describe('the Helm chart', function () {
   it('accepts a registry with a port', () => {
     assert.equal(
       render({ image: { repository: 'localhost:5000/a' } }).pod?.containers[0]?.image,
-      'localhost:5000/a:0.11.0',
+      'localhost:5000/a:0.12.0',
     );
   });
 

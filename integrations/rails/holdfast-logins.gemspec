@@ -2,7 +2,7 @@
 
 Gem::Specification.new do |spec|
   spec.name = 'holdfast-logins'
-  spec.version = '0.11.0'
+  spec.version = '0.12.0'
   spec.summary = 'Final logouts, logging out everywhere and a list of devices for Rails, kept in Holdfast'
   spec.authors = ['The Holdfast authors']
   spec.license = 'MIT'

@@ -8,7 +8,7 @@
   </parent>
   <groupId>holdfast</groupId>
   <artifactId>holdfast-spring-boot-starter</artifactId>
-  <version>0.11.0</version>
+  <version>0.12.0</version>
   <description>Final logouts, logging out everywhere and a list of devices for Spring Security, on Spring Boot 3.5 and 4</description>
   <licenses>
     <license>

@@ -26,7 +26,7 @@ async function settings(project: Project, load: Load): Promise<string> {
   await project.compose(`exec n1 sh -c 'echo {} | holdfast txn --file - --json'`);
   const template = `'{{join (slice .Config.Healthcheck.Test 1) " "}}'`;
   for (const node of nodes)
-    await project.compose(`exec ${node} $(docker inspect --format ${template} ${REPOSITORY}:0.11.0)`);
+    await project.compose(`exec ${node} $(docker inspect --format ${template} ${REPOSITORY}:0.12.0)`);
   assert.match(await project.compose('logs n1'), /see it: .*needs --http-cert and --http-key/);
   assert.equal((await fetch('http://127.0.0.1:8400/readyz')).status, 200);
 
@@ -54,7 +54,7 @@ async function addresses(project: Project, load: Load): Promise<string> {
     const before = await address();
     await project.compose(`stop ${node}`);
     await project.run(
-      `docker run --detach --name not-${node} --network holdfast_default --no-healthcheck --entrypoint sleep ${REPOSITORY}:0.11.0 1h`,
+      `docker run --detach --name not-${node} --network holdfast_default --no-healthcheck --entrypoint sleep ${REPOSITORY}:0.12.0 1h`,
     );
     await project.compose('up --wait');
     assert.notEqual(await address(), before);

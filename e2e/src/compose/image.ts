@@ -4,7 +4,7 @@ import { until } from '../../../test-kit/src/waiting.ts';
 import { REPOSITORY } from '../containers/images.ts';
 import type { Project } from './project.ts';
 
-const IMAGE = `${REPOSITORY}:0.11.0`;
+const IMAGE = `${REPOSITORY}:0.12.0`;
 
 /** Starts a proxy, and stops it once it has printed that text. */
 async function stopProxy(project: Project, options: string, text: string): Promise<{ code: string; log: string }> {

@@ -7,7 +7,7 @@ import { type Lab, outputOf } from '../containers/lab.ts';
 import { block, replaced } from '../containers/page.ts';
 import type { CommandResult } from '../program.ts';
 
-const SOURCE = sourceOf('0.11.0');
+const SOURCE = sourceOf('0.12.0');
 export const nodes = ['n1', 'n2', 'n3'];
 
 export class Project {

@@ -29,9 +29,9 @@ async function build(lab: Lab, tag: string, archive: string, mayReuse: boolean):
 /** Includes the changes that are not committed. */
 export function buildClone(lab: Lab, mayReuse: boolean): Promise<void> {
   const archive = 'git ls-files -z --cached --others --exclude-standard | tar -c --ignore-failed-read --null -T -';
-  return build(lab, '0.11.0', archive, mayReuse);
+  return build(lab, '0.12.0', archive, mayReuse);
 }
 
 export function buildPreviousRelease(lab: Lab): Promise<void> {
-  return build(lab, '0.10.0', `git archive ${previousCommit}`, true);
+  return build(lab, '0.11.0', `git archive ${previousCommit}`, true);
 }

@@ -13,7 +13,7 @@ import { provisionVolumes, volumeOf } from './volumes.ts';
 
 const CTR = 'ctr --namespace k8s.io';
 /** Further tags of this clone's image, to update to. */
-export const SPARE_TAGS = Array.from({ length: 9 }, (_, index) => `0.11.0-${index + 1}`);
+export const SPARE_TAGS = Array.from({ length: 9 }, (_, index) => `0.12.0-${index + 1}`);
 
 export class Cluster {
   readonly lab: Lab;

@@ -23,7 +23,7 @@ export type Installation = (user: Workspace, sessions: number) => Promise<string
 
 /** The page's commands with the files and the image of the previous release. */
 function onPreviousRelease(user: Workspace, commands: string): string {
-  return replaced(commands, ' deploy/', ` ${join(user.cluster.lab.directory, sourceOf('0.10.0'))}/deploy/`);
+  return replaced(commands, ' deploy/', ` ${join(user.cluster.lab.directory, sourceOf('0.11.0'))}/deploy/`);
 }
 
 /** Changes an installation of the previous release's plain manifests, under the load of a native client. */
@@ -31,13 +31,13 @@ function fromOldManifests(commands: () => string): Installation {
   return async (user) => {
     await user.run(block('Without Helm'));
     await user.run(onPreviousRelease(user, block('Without Helm', 1)));
-    await user.assertRolledOut(3, '0.10.0');
+    await user.assertRolledOut(3, '0.11.0');
     const token = await user.createToken();
     await using load = user.startLoad(nativeStore([`${user.service}:7400`], token));
     await load.progress();
     const before = await user.belongings('holdfast');
     await user.run(commands());
-    await user.assertRolledOut(3, '0.11.0');
+    await user.assertRolledOut(3, '0.12.0');
     assert.deepEqual(await user.belongings('holdfast'), before);
     return await load.check();
   };
@@ -46,15 +46,15 @@ function fromOldManifests(commands: () => string): Installation {
 /** With `--reuse-values`, the new chart sees none of its own defaults. */
 async function fromOldChart(user: Workspace): Promise<string> {
   await user.run(onPreviousRelease(user, await secured(user, block('Install'))));
-  await user.assertRolledOut(3, '0.10.0');
-  await using load = await user.startMixedLoad('0.10.0');
+  await user.assertRolledOut(3, '0.11.0');
+  await using load = await user.startMixedLoad('0.11.0');
   const before = await user.belongings('holdfast', 'holdfast-keys');
   const hold = "--set-string 'extraEnv[0].name=HOLDFAST_HOLD_UPGRADE,extraEnv[0].value=true'";
-  await user.run(replaced(block('Upgrade'), '--reset-then-reuse-values', `--reuse-values ${hold}`), { TAG: '0.11.0' });
-  await user.assertRolledOut(3, '0.11.0');
+  await user.run(replaced(block('Upgrade'), '--reset-then-reuse-values', `--reuse-values ${hold}`), { TAG: '0.12.0' });
+  await user.assertRolledOut(3, '0.12.0');
   await assertFilesPrivate(user);
   await user.run(block('Roll back'));
-  await user.assertRolledOut(3, '0.10.0');
+  await user.assertRolledOut(3, '0.11.0');
   await assertSecured(user);
   assert.deepEqual(await user.belongings('holdfast', 'holdfast-keys'), before);
   return `upgraded and rolled back: ${await load.check()}`;
@@ -97,7 +97,7 @@ async function control(user: Workspace): Promise<string> {
   await using load = await user.startProxyLoad();
   using _ = await user.holdDown('holdfast-0');
   await load.check();
-  await user.run('kubectl set image statefulset/holdfast holdfast="$REPOSITORY:0.11.0-1"');
+  await user.run('kubectl set image statefulset/holdfast holdfast="$REPOSITORY:0.12.0-1"');
   const failure = await until('the load notices an outage', async () => load.failures[0], 120_000);
   return `as expected, a rolling update caused an outage: ${failure}`;
 }

@@ -40,7 +40,7 @@ async function runRoutines(user: Workspace, first: string): Promise<void> {
   let started: Load | undefined;
   const installation = async () => {
     await user.run(await secured(user, block('Install')));
-    await user.assertRolledOut(3, '0.11.0');
+    await user.assertRolledOut(3, '0.12.0');
     started = await user.startMixedLoad();
     await assertSecured(user);
     await assertFilesPrivate(user);
@@ -78,8 +78,8 @@ await lab.enter('kubernetes', CLUSTER_DNS, async () => {
   if (needsPreviousRelease) await buildPreviousRelease(lab);
 });
 const cluster = await Cluster.open(lab).catch(exitIfRefused);
-await cluster.push('0.11.0', SPARE_TAGS);
-if (needsPreviousRelease) await cluster.push('0.10.0');
+await cluster.push('0.12.0', SPARE_TAGS);
+if (needsPreviousRelease) await cluster.push('0.11.0');
 await Promise.all(Array.from({ length: lanes }, (_, lane) => sleep(lane * STAGGER_MS).then(() => runLane(cluster))));
 await Promise.all(removals);
 report.exit();

@@ -50,7 +50,7 @@ async function stopLeader(user: Workspace): Promise<void> {
 export async function plainManifests(user: Workspace): Promise<string> {
   await user.run(block('Without Helm'));
   await user.run(block('Without Helm', 1));
-  await user.assertRolledOut(3, '0.11.0');
+  await user.assertRolledOut(3, '0.12.0');
   const before = await user.podIds();
   await user.run(block('Without Helm', 1));
   assert.deepEqual(await user.podIds(), before);

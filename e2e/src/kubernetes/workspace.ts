@@ -181,14 +181,14 @@ export class Workspace {
   }
 
   /** Deploys the page's application. @returns a function that connects to its sidecar with a token */
-  async deployApplication(tag = '0.11.0'): Promise<(token: string) => Store> {
-    const application = `${REPOSITORY}:0.11.0
+  async deployApplication(tag = '0.12.0'): Promise<(token: string) => Store> {
+    const application = `${REPOSITORY}:0.12.0
           command: ${JSON.stringify(['node', '-e', FORWARDER])}
           resources: { requests: { cpu: 50m }, limits: { cpu: 300m } }`;
     const placement = `nodeSelector: { app: web }
       tolerations: [{ effect: NoSchedule, operator: Exists }]
       initContainers:`;
-    let manifest = replaced(block('The proxy as sidecar'), 'REPOSITORY:0.11.0', `${REPOSITORY}:${tag}`);
+    let manifest = replaced(block('The proxy as sidecar'), 'REPOSITORY:0.12.0', `${REPOSITORY}:${tag}`);
     manifest = replaced(manifest, 'limits: { ', 'limits: { cpu: 700m, ');
     await this.apply(replaced(replaced(manifest, 'YOUR-APPLICATION', application), 'initContainers:', placement));
     const [pod] = await this.untilReady(1, 'app=web');

@@ -1,2 +1,2 @@
 /** The software version, as in the package manifests. */
-export const VERSION = '0.11.0';
+export const VERSION = '0.12.0';

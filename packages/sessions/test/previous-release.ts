@@ -8,8 +8,8 @@ import type { withThresholds } from '@holdfast/base';
 import { build } from 'esbuild';
 import type { SessionMachine } from '../src/index.ts';
 
-/** Release 0.10.0. */
-export const previousCommit = 'bd2473566ee14833cde18d8daf113c29f1eefd9c';
+/** Release 0.11.0. */
+export const previousCommit = '4c36e0817c34866c897a55469197a939733c4707';
 const packages = ['base', 'protocol', 'raft', 'sessions', 'storage', 'tables'];
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
