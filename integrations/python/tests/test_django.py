@@ -405,7 +405,7 @@ class AccountTest(Case):
         del session["_holdfast_login"]
         session.save()
         client.get("/steps:delete")
-        self.assertEqual(get_logins().end_all(self.ann.pk, "application"), 0)
+        self.assertEqual(get_logins().end_all(str(self.ann.pk), "application"), 0)
 
     def test_an_earlier_impersonation_ends_although_its_own_request_deletes_the_administrator(self):
         client = logged_in(self.ann)

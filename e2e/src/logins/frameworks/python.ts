@@ -71,9 +71,10 @@ export const coreRemovals: readonly Removal[] = [
   inCore(
     'rule-7',
     "the administrator's record",
-    'return self._records.check(checks)',
-    'return self._records.check(checks[-1:])',
+    'found = self._records.check(checks)',
+    'found = self._records.check(checks[-1:])',
   ),
+  inCore('refused-impersonation', 'the end of later records', 'if later := keys[', 'if later := [] and keys['),
   inCore('rule-10', 'clean headers', 'agent = _clean(agent)', 'agent = agent or ""'),
   inCore(
     'rule-11',
@@ -87,7 +88,7 @@ export const coreRemovals: readonly Removal[] = [
     'dict.fromkeys([transition, *keys])}',
     'keys if key != transition} | {transition: True}',
   ),
-  inCore('two-applications', 'the prefix in a list', 'rows(user, self._prefix)', 'rows(user, self._prefix[:4])'),
+  inCore('two-applications', 'the prefix in a list', 'rows(user.id, prefix)', 'rows(user.id, prefix[:4])'),
   inCore('rule-13', 'PENDING', 'state="pending", ', ''),
   inCore(
     'rule-13',

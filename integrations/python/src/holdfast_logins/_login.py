@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import time
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, NamedTuple
+from urllib.parse import quote
 
 SESSION_FIELD = "_holdfast_login"
 
@@ -16,11 +17,28 @@ def user_id(value: object) -> str:
     return str(value)
 
 
+def place_of(*parts: str) -> str:
+    """Names a tenant's database or schema in keys. Each part is escaped, so that it cannot look like other parts."""
+    return "/".join(quote(part, safe="").replace("~", "%7E") for part in parts)
+
+
+class User(NamedTuple):
+    """Whose a record is. Users with the same ID in different places are different users."""
+
+    id: str
+    place: str = ""
+    """Where the account is stored, as `place_of` names it. It is empty for the default database."""
+
+
+def as_user(user: User | str) -> User:
+    return User(user) if isinstance(user, str) else user
+
+
 @dataclass(frozen=True, repr=False)
 class Claim:
     """Refers to one login record."""
 
-    user: str
+    user: User
     secret: str | None = None
     """None for a login from before the package, which relies on the user's transition record."""
     ttl_ms: int = 0
@@ -38,28 +56,41 @@ class Login:
     claims: tuple[Claim, ...]
 
     @classmethod
-    def without_secret(cls, user: str) -> Login:
-        return cls((Claim(user),))
+    def without_secret(cls, user: User | str) -> Login:
+        return cls((Claim(as_user(user)),))
 
     @classmethod
-    def load(cls, stored: Any, user: str) -> Login | None:
+    def parse(cls, stored: Any) -> Login | None:
+        """Reverses `dump`, whoever the users are."""
+        return cls(tuple(Claim(User(one[0], *one[4:]), *one[1:4]) for one in stored)) if stored else None
+
+    @classmethod
+    def load(cls, stored: Any, user: User | str) -> Login | None:
         """Returns this user's part of what `dump` returned, if there is one."""
-        return cls(tuple(Claim(*fields) for fields in stored or ())).up_to(user)
+        login = cls.parse(stored)
+        return login and login.up_to(user)
 
     def dump(self) -> list[list[Any]]:
-        return [[claim.user, claim.secret, claim.ttl_ms, claim.authenticated_at] for claim in self.claims]
+        return [
+            [claim.user.id, claim.secret, claim.ttl_ms, claim.authenticated_at, *filter(None, [claim.user.place])]
+            for claim in self.claims
+        ]
 
     @property
-    def user(self) -> str:
+    def user(self) -> User:
         return self.claims[-1].user
+
+    @property
+    def is_impersonation(self) -> bool:
+        return len(self.claims) > 1
 
     @property
     def secrets(self) -> set[str]:
         return {claim.secret for claim in self.claims if claim.secret}
 
-    def up_to(self, user: str) -> Login | None:
+    def up_to(self, user: User | str) -> Login | None:
         """Drops the impersonations that followed this user's login."""
-        users = [claim.user for claim in self.claims]
+        user, users = as_user(user), [claim.user for claim in self.claims]
         return Login(self.claims[: users.index(user) + 1]) if user in users else None
 
     def with_last(self, claim: Claim) -> Login:

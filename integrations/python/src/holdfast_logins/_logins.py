@@ -17,7 +17,7 @@ from redis import Redis, RedisCluster
 
 from ._devices import Device, fold, list_devices, record_value
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError
-from ._login import Claim, Login, user_id
+from ._login import Claim, Login, User, as_user, user_id
 from ._memory import MemoryRecords
 from ._records import Check, Limit, NewRecord, Records
 from ._server import ServerRecords, connect
@@ -80,13 +80,14 @@ class Logins:
             raise ConfigurationError('Holdfast needs a PREFIX that no other application uses, such as "shop:".')
         if user is not None and not callable(user):
             raise ConfigurationError("Holdfast's USER must be a function that returns a user's lasting ID, or None.")
-        if lifetime is not None and not (isinstance(lifetime, int | float | timedelta) and seconds(lifetime) >= 1):
+        if lifetime is not None and not (
+            isinstance(lifetime, int | float | timedelta) and 1 <= seconds(lifetime) < math.inf
+        ):
             raise ConfigurationError("Holdfast's LIFETIME must be a timedelta or a number of seconds from 1, or None.")
         if not isinstance(addresses, bool | None):
             raise ConfigurationError("Holdfast's ADDRESSES must be True or False.")
         self._has_addresses = addresses is not False
-        self._marker = f"{prefix}transition"
-        self._prefix = f"{prefix}login:"
+        self._prefix = prefix
         self._limit = limit if callable(limit) else _checked_limit(limit)
         self._user = user
         self.has_user_function = user is not None
@@ -94,7 +95,7 @@ class Logins:
         self.is_stand_in = url == MEMORY_URL
         self._records: Records
         if self.is_stand_in:
-            self._records = MemoryRecords(self._prefix)
+            self._records = MemoryRecords()
         elif isinstance(client, Redis | RedisCluster):
             self._records = ServerRecords(client)
         elif client is not None:
@@ -116,37 +117,56 @@ class Logins:
         if isinstance(self._records, MemoryRecords):
             self._records.clear()
 
-    def user_of(self, account: object, framework_id: object) -> str:
-        """The ID that the records of this `account`, which is the framework's user, carry."""
-        return user_id(self._user(account) if self._user else framework_id)
+    def user_of(self, account: object, framework_id: object, place: str = "") -> User:
+        """Whose records those of `account`, the framework's user, are. A function's IDs are unique without a place."""
+        return User(user_id(self._user(account))) if self._user else User(user_id(framework_id), place)
 
-    def _limit_of(self, account: object) -> Limit | None:
+    def _prefix_at(self, place: str) -> str:
+        return f"{self._prefix}@{place}:" if place else self._prefix
+
+    def _prefix_of(self, user: User) -> str:
+        return f"{self._prefix_at(user.place)}login:"
+
+    def _limit_of(self, account: object, user: User) -> Limit | None:
         devices = _checked_limit(self._limit(account)) if callable(self._limit) else self._limit
-        return Limit(devices, f"{self._prefix}d") if devices else None
+        return Limit(devices, f"{self._prefix_of(user)}d") if devices else None
 
-    def _key(self, letter: str, source: str) -> str:
-        return f"{self._prefix}{letter}{hashlib.sha256(source.encode()).hexdigest()[:31]}"
+    def _key(self, user: User, letter: str, source: str) -> str:
+        return f"{self._prefix_of(user)}{letter}{hashlib.sha256(source.encode()).hexdigest()[:31]}"
+
+    def _transition_key(self, user: User) -> str:
+        return self._key(user, "t", user.id)
 
     def _keys(self, login: Login) -> list[str]:
         return [
-            self._key("i" if index else "d", claim.secret) if claim.secret else self._key("t", claim.user)
-            for index, claim in enumerate(login.claims)
+            self._key(one.user, "i" if index else "d", one.secret) if one.secret else self._transition_key(one.user)
+            for index, one in enumerate(login.claims)
         ]
 
     def _address(self, reported: str | None) -> str:
         return _clean(reported) if self._has_addresses else ""
 
     def check(self, login: Login, *, keeps_expiry: bool = True, address: str | None = None) -> bool:
-        """Whether all records of the login exist."""
-        address = self._address(address)
+        """Whether all records of the login exist. The impersonations that relied on a missing one end."""
+        keys = self._keys(login)
         checks = [
             # With a TTL, the check of a new record does not count as the browser's return.
-            Check(
-                key, claim.user, claim.ttl_ms if claim.is_new else None, keeps_expiry, address if claim.secret else ""
-            )
-            for key, claim in zip(self._keys(login), login.claims, strict=True)
+            Check(key, claim.user.id, claim.ttl_ms if claim.is_new else None, keeps_expiry)
+            for key, claim in zip(keys, login.claims, strict=True)
         ]
-        return self._records.check(checks)
+        # The earlier users must not learn where the browser goes under another user.
+        if login.claims[-1].secret:
+            checks[-1] = checks[-1]._replace(address=self._address(address))
+        found = self._records.check(checks)
+        if all(found):
+            return True
+        if later := keys[found.index(False) + 1 :]:
+            self._records.delete_all(later, "impersonation-end")
+        return False
+
+    def exists(self, login: Login) -> bool:
+        """Like `check`, for code that reads somebody else's session. It counts as no use, and changes nothing."""
+        return self._records.exist(self._keys(login))
 
     def admit(
         self,
@@ -165,12 +185,12 @@ class Logins:
         if forget:
             forget()
         if login.secrets:
-            logger.info("Refused a login of user %r: its record was ended or has expired.", login.user)
+            logger.info("Refused a login of user %r: its record was ended or has expired.", login.user.id)
         else:
             logger.warning(
                 "Refused a login of user %r: it has no secret, and the user has no transition record. "
                 "It is older than this package, or the application logged the user in without calling start().",
-                login.user,
+                login.user.id,
             )
         return False
 
@@ -187,7 +207,7 @@ class Logins:
         claims, checks = [], []
         for key, claim, ttl_ms in zip(self._keys(login), login.claims, ttls_ms, strict=True):
             if ttl_ms and claim.secret:
-                checks.append(Check(key, claim.user, ttl_ms))
+                checks.append(Check(key, claim.user.id, ttl_ms))
                 claim = replace(claim, ttl_ms=ttl_ms)
             claims.append(claim)
         if checks:
@@ -197,7 +217,7 @@ class Logins:
     def start(
         self,
         admitted: Login | None,
-        user: str,
+        user: User | str,
         idle_s: float,
         agent: str | None,
         address: str | None,
@@ -210,6 +230,7 @@ class Logins:
         Logs the user in, in a request that has been `admitted` with that login, or is anonymous. The function for the
         limit gets `account`. `is_authenticated` says that the request has presented this user's credentials.
         """
+        user = as_user(user)
         if admitted and is_authenticated and (admitted.claims[0].user != user or admitted.claims[0].is_ended):
             self.end(admitted, "replaced")
             admitted = None
@@ -229,12 +250,12 @@ class Logins:
         address = self._address(address)
         value = record_value(agent, address)
         record = NewRecord(
-            self._keys(login)[-1], user, value, claim.ttl_ms, self._lifetime_ms, agent=agent, address=address
+            self._keys(login)[-1], user.id, value, claim.ttl_ms, self._lifetime_ms, agent=agent, address=address
         )
         if not earlier and is_machine:
             record = record._replace(state="machine")
         elif not earlier:
-            record = record._replace(state="pending", limit=self._limit_of(account))
+            record = record._replace(state="pending", limit=self._limit_of(account, user))
         self._records.create([record])
         return login
 
@@ -245,7 +266,7 @@ class Logins:
         """
         keys = self._keys(login)
         # The target of an impersonation keeps her transition record, because none of her devices ends.
-        transition = self._key("t", login.claims[0].user)
+        transition = self._transition_key(login.claims[0].user)
         existed = {key: self._records.delete(key, reason) for key in dict.fromkeys([transition, *keys])}
         if all(existed[key] for key in keys):
             return None
@@ -256,12 +277,14 @@ class Logins:
         if keys := [key for key, claim in zip(self._keys(login), login.claims, strict=True) if claim.secret]:
             self._records.delete_all(keys, reason)
 
-    def devices(self, user: str, current: Login | None) -> list[Device]:
+    def devices(self, user: User | str, current: Login | None) -> list[Device]:
+        user = as_user(user)
         current_key = self._keys(current)[-1] if current else None
-        return list_devices(self._records.rows(user, self._prefix), self._prefix, current_key)
+        prefix = self._prefix_of(user)
+        return list_devices(self._records.rows(user.id, prefix), prefix, current_key)
 
     def is_current(self, login: Login, device_id: str) -> bool:
-        return self._prefix + device_id == self._keys(login)[-1]
+        return self._prefix_of(login.user) + device_id == self._keys(login)[-1]
 
     def require_recent(self, login: Login) -> None:
         if time.time() - login.claims[-1].authenticated_at > RECENT_S:
@@ -273,11 +296,12 @@ class Logins:
             return False
         if not self.check(login):
             raise NotLoggedInError("This login has ended.")
-        key, transition = self._prefix + device_id, self._key("t", login.user)
+        prefix = self._prefix_of(login.user)
+        key, transition = prefix + device_id, self._transition_key(login.user)
         had_transition = self._records.delete(transition, "other-device")
         if key == transition:
             return had_transition
-        for group in fold(self._records.rows(login.user, self._prefix), self._keys(login)[-1]):
+        for group in fold(self._records.rows(login.user.id, prefix), self._keys(login)[-1]):
             if key in (keys := [row.key for row in group]):
                 self._records.delete_all(keys, "other-device")
                 return True
@@ -286,22 +310,27 @@ class Logins:
     def renew(self, login: Login) -> Login:
         """Moves the record to a new secret, which ends every copy of this device's cookies."""
         renewed = login.with_last(replace(login.claims[-1], secret=secrets.token_urlsafe(24)))
-        is_allowed = len(login.claims) == 1 or self.check(login)
-        if not (is_allowed and self._records.rename(self._keys(login)[-1], self._keys(renewed)[-1], login.user)):
+        is_allowed = not login.is_impersonation or self.check(login)
+        if not (is_allowed and self._records.rename(self._keys(login)[-1], self._keys(renewed)[-1], login.user.id)):
             raise NotLoggedInError("This login has ended.")
         return renewed
 
     def end_others(self, renewed: Login, reason: str) -> int:
-        return self._records.delete_user(renewed.user, self._prefix, reason, self._keys(renewed)[-1])
+        return self.end_all(renewed.user, reason, renewed)
 
-    def end_all(self, user: object, reason: str, sparing: Login | None = None) -> int:
-        spared = sparing and sparing.up_to(user_id(user))
-        return self._records.delete_user(
-            user_id(user), self._prefix, reason, self._keys(spared)[-1] if spared else None
-        )
+    def end_all(self, user: User | str, reason: str, sparing: Login | None = None) -> int:
+        user = as_user(user)
+        spared = sparing and sparing.up_to(user)
+        spared_key = self._keys(spared)[-1] if spared else None
+        return self._records.delete_user(user.id, self._prefix_of(user), reason, spared_key)
 
-    def create_transition(self, users: Iterable[str], lifetime_s: float, tenant: str | None = None) -> int:
-        """Creates each user's transition record, and returns their number."""
+    def create_transition(
+        self, users: Iterable[User | str], lifetime_s: float, tenant: str | None = None, *, has_all_places: bool = False
+    ) -> int:
+        """
+        Creates each user's transition record, and returns their number. It writes nothing before it has read all
+        `users`. `tenant` is for sites with a function for IDs. `has_all_places` refuses later runs for any place.
+        """
         if not 1 <= lifetime_s < math.inf:
             raise LoginsError("The transition must last for a positive number of days.")
         if tenant == "":
@@ -310,15 +339,25 @@ class Logins:
             raise LoginsError(
                 "A tenant's transition needs Holdfast's USER, a function that tells tenants' users apart."
             )
-        marker = f"{self._marker}:{tenant}" if tenant else self._marker
-        if any(map(self._records.has_marker, {self._marker, marker})):
+        ids_by_place: dict[str, dict[str, None]] = {}
+        for user in map(as_user, users):
+            ids_by_place.setdefault(user.place, {})[user.id] = None
+        if not ids_by_place:
+            raise LoginsError("There are no users, so the transition has not run.")
+        name = f"transition:{tenant}" if tenant else "transition"
+        # The marker of the default place is set last, because it refuses every later run.
+        markers = [self._prefix_at(place) + name for place in sorted(ids_by_place, reverse=True)]
+        plain_marker = f"{self._prefix}transition"
+        if any(map(self._records.has_marker, {plain_marker, *markers})):
             raise LoginsError("The transition has already run. Running it again would revive logins that have ended.")
-        lifetime_ms, count = math.ceil(lifetime_s * 1000), 0
-        records = (NewRecord(self._key("t", user), user, record_value(), lifetime_ms, lifetime_ms) for user in users)
+        ttl_ms = math.ceil(lifetime_s * 1000)
+        records = (
+            NewRecord(self._transition_key(User(one, place)), one, record_value(), ttl_ms, ttl_ms)
+            for place, ids in ids_by_place.items()
+            for one in ids
+        )
         while batch := list(islice(records, TRANSITION_BATCH)):
             self._records.create(batch)
-            count += len(batch)
-        if count == 0:
-            raise LoginsError("There are no users, so the transition has not run.")
-        self._records.set_marker(marker)
-        return count
+        for marker in [*markers, plain_marker] if has_all_places else markers:
+            self._records.set_marker(marker)
+        return sum(map(len, ids_by_place.values()))

@@ -14,11 +14,16 @@ from ._records import Check, Limit, NewRecord, Row, State
 # A user's pending logins and machines together.
 UNCOUNTED_MAX = 100
 ADDRESSES_MAX = 3
+ID_LENGTH = 32
 ADDRESS_INTERVAL_MS = 60_000
 
 
 def _now_ms() -> float:
     return time.time() * 1000
+
+
+def _is_transition(key: str) -> bool:
+    return key[-ID_LENGTH] == "t"
 
 
 def _addresses(text: str) -> tuple[str, ...]:
@@ -52,9 +57,7 @@ class _Record:
 class MemoryRecords:
     """Admits every login that it has not ended itself, so that test helpers work and a restart logs nobody out."""
 
-    def __init__(self, prefix: str) -> None:
-        self._prefix = prefix
-        self._transition_prefix = f"{prefix}t"
+    def __init__(self) -> None:
         self._records: dict[str, _Record] = {}
         self._ended: set[str] = set()
         self._markers: set[str] = set()
@@ -74,7 +77,7 @@ class MemoryRecords:
         ]
 
     def _admit(self, key: str, user: str) -> bool:
-        if key.startswith(self._transition_prefix):
+        if _is_transition(key):
             return True
         if key in self._ended:
             return False
@@ -88,7 +91,7 @@ class MemoryRecords:
         self.delete_all(keys[: max(len(keys) - keep, 0)])
 
     def _make_room(self, new: NewRecord) -> None:
-        uncounted = [key for key in self._keys(new.user, self._prefix) if self._records[key].state]
+        uncounted = [key for key in self._keys(new.user, new.key[:-ID_LENGTH]) if self._records[key].state]
         self._evict(uncounted, UNCOUNTED_MAX - 1, lambda record: record.agent == new.agent)
 
     def _promote(self, key: str) -> None:
@@ -114,16 +117,23 @@ class MemoryRecords:
                     new.user, new.value, now, now, ends_ms, new.state, new.limit, new.agent, _addresses(new.address)
                 )
 
-    def check(self, checks: Sequence[Check]) -> bool:
+    def _check(self, check: Check) -> bool:
+        if not self._admit(check.key, check.user):
+            return False
+        if check.ttl_ms is None:
+            self._promote(check.key)
+        if record := self._records.get(check.key):
+            record.add_address(check.address)
+        return True
+
+    def check(self, checks: Sequence[Check]) -> list[bool]:
         with self._lock:
-            for check in checks:
-                if not self._admit(check.key, check.user):
-                    return False
-                if check.ttl_ms is None:
-                    self._promote(check.key)
-                if record := self._records.get(check.key):
-                    record.add_address(check.address)
-            return True
+            return [self._check(check) for check in checks]
+
+    def exist(self, keys: Sequence[str]) -> bool:
+        with self._lock:
+            is_ended = any(key in self._ended and not _is_transition(key) for key in keys)
+            return not is_ended and all(self._records[key].ends_ms > _now_ms() for key in keys if key in self._records)
 
     def rename(self, key: str, new_key: str, user: str) -> bool:
         with self._lock:
@@ -136,7 +146,7 @@ class MemoryRecords:
     def delete(self, key: str, reason: str = "") -> bool:
         with self._lock:
             self._records.pop(key, None)
-            existed = key not in self._ended or key.startswith(self._transition_prefix)
+            existed = key not in self._ended or _is_transition(key)
             self._ended.add(key)
             return existed
 

@@ -49,8 +49,11 @@ class Row(NamedTuple):
 class Records(Protocol):
     def create(self, records: Sequence[NewRecord]) -> None: ...
 
-    def check(self, checks: Sequence[Check]) -> bool:
-        """Whether all the records exist."""
+    def check(self, checks: Sequence[Check]) -> list[bool]:
+        """Whether each record exists. This counts as its use."""
+
+    def exist(self, keys: Sequence[str]) -> bool:
+        """Whether all the records exist. This changes none of them."""
 
     def rename(self, key: str, new_key: str, user: str) -> bool: ...
 

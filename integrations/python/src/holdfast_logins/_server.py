@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import time
+import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
-from typing import Any, NamedTuple
+from typing import Any
 
 from redis import Redis, RedisCluster, exceptions
 from redis.backoff import ExponentialBackoff
@@ -16,21 +16,12 @@ from ._records import Check, NewRecord, Row
 
 # Longer than a proxy waits for a leader, so that a failover is a delay and no error.
 TIMEOUT_S = 10
-# How long checks and endings keep the form of 0.10.0 after a proxy has refused one, so that a page costs one command.
-OLD_PROXY_S = 60
-
+# A thread uses one connection at a time, so the threads bound their number. A smaller pool fails requests in a pause.
+CONNECTIONS_MAX = 2**31
+# redis-py raises its ConnectionError for these too, although the network works.
+NO_FREE_CONNECTION = re.compile("too many connections|no connection available|max number of clients", re.IGNORECASE)
 
 Words = tuple[str | int, ...]
-
-
-class Command(NamedTuple):
-    words: Words
-    older: Words
-    """Its form for proxies of 0.10.0, which refuse the newer words, and have then done nothing."""
-
-
-class _UnknownCommandError(ConfigurationError):
-    pass
 
 
 def connect(url: str) -> Redis:
@@ -39,7 +30,12 @@ def connect(url: str) -> Redis:
     retry = Retry(ExponentialBackoff(cap=1, base=0.05), 3, (exceptions.ConnectionError,))
     try:
         client: Redis = Redis.from_url(
-            url, socket_timeout=TIMEOUT_S, retry=retry, retry_on_error=[exceptions.ConnectionError]
+            url,
+            max_connections=CONNECTIONS_MAX,
+            socket_timeout=TIMEOUT_S,
+            socket_connect_timeout=TIMEOUT_S,
+            retry=retry,
+            retry_on_error=[exceptions.ConnectionError],
         )
     except ValueError:
         # The parser's message can quote the token.
@@ -65,13 +61,18 @@ def _explained() -> Iterator[None]:
                 "Holdfast's token may not use the login records. It needs the role `app`, "
                 "and a scope that includes the URL's database and the configured prefix."
             ) from None
-        if "unknown command" in text.lower() or "command doesn't exist" in text:
+        if re.search("unknown command|command doesn't exist|syntax error", text, re.IGNORECASE):
             # The server's message quotes the command's arguments.
-            raise _UnknownCommandError(
-                "The server does not know SESSION.CREATE and SESSION.CHECK. "
-                "Point the URL at Holdfast, and upgrade its nodes and proxies to 0.10.0 or later."
+            raise ConfigurationError(
+                "The server does not know this package's commands, such as SESSION.CREATE. "
+                "Point the URL at Holdfast, and upgrade its nodes and proxies to 0.11.0 or later."
             ) from None
-        if isinstance(error, exceptions.ConnectionError | exceptions.TimeoutError):
+        if NO_FREE_CONNECTION.search(text):
+            raise ServerError(
+                f"No connection to Holdfast is free. Raise the client's or the proxy's limit on connections. ({text})"
+            ) from error
+        # The subclasses of ConnectionError stand for a server's replies.
+        if type(error) in (exceptions.ConnectionError, exceptions.TimeoutError):
             raise ServerError(
                 f"Holdfast cannot be reached. Check the URL, and that its proxy is running. ({text})"
             ) from error
@@ -82,15 +83,16 @@ def _text(reply: bytes | str | None) -> str:
     return reply.decode(errors="replace") if isinstance(reply, bytes) else reply or ""
 
 
-def _with_newer(words: Words, address: str = "", flag: str = "") -> Command:
-    return Command((*words, *(("ADDRESS", address) if address else ()), *((flag,) if flag else ())), words)
+def _address_words(address: str) -> Words:
+    return ("ADDRESS", address) if address else ()
 
 
-def _end_command(key: str, reason: str) -> Command:
-    return Command(("SESSION.END", key, "REASON", reason), ("DEL", key))
+def _check_command(check: Check) -> Words:
+    expiry: Words = ("PX", check.ttl_ms) if check.ttl_ms else ("KEEPTTL",) if check.keeps_expiry else ()
+    return ("SESSION.CHECK", check.key, check.user, *_address_words(check.address), *expiry)
 
 
-def _create_command(record: NewRecord) -> Command:
+def _create_command(record: NewRecord) -> Words:
     command: Words = ("SESSION.CREATE", record.key, record.user, record.value, "PX", record.ttl_ms)
     if record.lifetime_ms:
         command += ("LIFETIME", record.lifetime_ms)
@@ -98,12 +100,11 @@ def _create_command(record: NewRecord) -> Command:
         command += ("LIMIT", record.limit.devices, "PREFIX", record.limit.prefix)
     if record.agent:
         command += ("AGENT", record.agent)
-    return _with_newer(command, record.address, record.state.upper())
+    return (*command, *_address_words(record.address), *filter(None, [record.state.upper()]))
 
 
 def _row(reply: list[Any]) -> Row:
-    key, created_ms, accessed_ms, value, label = reply[:5]
-    state, addresses = reply[5:] or (None, ())
+    key, created_ms, accessed_ms, value, label, state, addresses = reply
     texts = _text(value), _text(label), _text(state)
     return Row(_text(key), int(created_ms), int(accessed_ms), *texts, tuple(map(_text, addresses)))
 
@@ -113,27 +114,12 @@ class ServerRecords:
         self._client: Any = client
         # Any node serves any key, but a cluster client refuses a command without a key, or with keys in two slots.
         self._routing = {"target_nodes": RedisCluster.RANDOM} if isinstance(client, RedisCluster) else {}
-        self._is_old_proxy_until = 0.0
 
     def _send(self, *command: str | int) -> Any:
         with _explained():
             return self._client.execute_command(*command, **self._routing)
 
-    def _send_all(self, commands: Sequence[Command], *, remembers: bool = True) -> list[Any]:
-        """Without `remembers`, the newer form is always tried first, because a login would lose its state otherwise."""
-        newer, older = [one.words for one in commands], [one.older for one in commands]
-        if remembers and time.monotonic() < self._is_old_proxy_until:
-            return self._send_together(older)
-        try:
-            return self._send_together(newer)
-        except (ServerError, _UnknownCommandError) as error:
-            if newer == older or (isinstance(error, ServerError) and "syntax error" not in str(error)):
-                raise
-        if remembers:
-            self._is_old_proxy_until = time.monotonic() + OLD_PROXY_S
-        return self._send_together(older)
-
-    def _send_together(self, commands: Sequence[Words]) -> list[Any]:
+    def _send_all(self, commands: Sequence[Words]) -> list[Any]:
         """Takes one round trip."""
         if len(commands) == 1:
             return [self._send(*commands[0])]
@@ -148,41 +134,35 @@ class ServerRecords:
             return replies
 
     def create(self, records: Sequence[NewRecord]) -> None:
-        self._send_all([_create_command(record) for record in records], remembers=False)
+        self._send_all([_create_command(record) for record in records])
 
-    def check(self, checks: Sequence[Check]) -> bool:
-        commands = [
-            _with_newer(("SESSION.CHECK", key, user, "PX", ttl_ms), address)
-            if ttl_ms
-            else _with_newer(("SESSION.CHECK", key, user), address, "KEEPTTL" if keeps_expiry else "")
-            for key, user, ttl_ms, keeps_expiry, address in checks
-        ]
-        return all(reply == 1 for reply in self._send_all(commands))
+    def check(self, checks: Sequence[Check]) -> list[bool]:
+        return [reply == 1 for reply in self._send_all([_check_command(check) for check in checks])]
+
+    def exist(self, keys: Sequence[str]) -> bool:
+        return all(self._send_all([("EXISTS", key) for key in keys]))
 
     def rename(self, key: str, new_key: str, user: str) -> bool:
         return bool(self._send("SESSION.RENAME", key, new_key, user))
 
     def delete(self, key: str, reason: str) -> bool:
-        return bool(self._send_all([_end_command(key, reason)])[0])
+        return bool(self._send("SESSION.END", key, "REASON", reason))
 
     def delete_all(self, keys: Sequence[str], reason: str) -> None:
-        self._send_all([_end_command(key, reason) for key in keys])
+        self._send_all([("SESSION.END", key, "REASON", reason) for key in keys])
 
     def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int:
         words = ("SESSION.DELUSER", user, "PREFIX", prefix, *(("EXCEPT", except_key) if except_key else ()))
         # A reason that is no valid text must not fail the ending.
         text = str(reason).encode(errors="replace").decode()
-        return int(self._send_all([Command((*words, "REASON", text), words)])[0])
+        return int(self._send(*words, "REASON", text))
 
     def rows(self, user: str, prefix: str) -> list[Row]:
-        words = ("SESSION.LIST", user, "PREFIX", prefix, "WITHVALUES")
-        [rows] = self._send_all([Command((*words, "WITHSTATE", "WITHADDRESSES"), words)], remembers=False)
+        rows = self._send("SESSION.LIST", user, "PREFIX", prefix, "WITHVALUES", "WITHSTATE", "WITHADDRESSES")
         return [_row(row) for row in rows]
 
     def has_marker(self, key: str) -> bool:
-        with _explained():
-            return bool(self._client.exists(key))
+        return self.exist([key])
 
     def set_marker(self, key: str) -> None:
-        with _explained():
-            self._client.set(key, "1")
+        self._send("SET", key, "1")

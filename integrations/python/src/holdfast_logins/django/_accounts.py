@@ -13,6 +13,7 @@ from django.contrib.auth.base_user import AbstractBaseUser
 from django.db import router, transaction
 from django.db.models.signals import post_save, pre_delete
 
+from .._login import User
 from ._context import current_context
 from ._settings import get_logins, option
 from ._users import has_users_by_tenant, record_user
@@ -69,7 +70,7 @@ def _owns_its_id(user: Any, database: str) -> bool:
     return database == router.db_for_write(type(user)) and (option("USER") is not None or not has_users_by_tenant())
 
 
-def _end_after_new_password(user: str, auth_hash: str) -> None:
+def _end_after_new_password(user: User, auth_hash: str) -> None:
     """Spares the running request's login until the request ends, because its view may keep it valid."""
     context = current_context()
     if context.is_request:
@@ -102,7 +103,7 @@ def _on_save(instance: Any, created: bool, using: str, update_fields: frozenset[
     transaction.on_commit(lambda: _end_after_new_password(user, auth_hash), using, robust=True)
 
 
-def _end_after_deletion(user: str) -> None:
+def _end_after_deletion(user: User) -> None:
     """A sign-up may delete its guest. The new login counts as an impersonation, so it needs the guest's record."""
     context = current_context()
     own = next(iter(context.sessions()), None) if context.is_request else None

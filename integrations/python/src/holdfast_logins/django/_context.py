@@ -13,6 +13,7 @@ from django.core.signals import request_finished, request_started
 from django.dispatch import receiver
 
 from .._errors import LoginsError
+from .._login import User
 from .._logins import logger
 
 if TYPE_CHECKING:
@@ -31,7 +32,7 @@ class Context:
     """The object whose `check_password` has last succeeded."""
     authenticated_id: str | None = None
     """The primary key of a verified user whom Channels has logged in. The record follows when the session is saved."""
-    auth_hashes: dict[str, str] = field(default_factory=dict)
+    auth_hashes: dict[User, str] = field(default_factory=dict)
     """For each user whose password the request has changed, the session hash of the last change."""
     _sessions: WeakValueDictionary[int, CheckedSession] = field(default_factory=WeakValueDictionary)
     _last_steps: list[Callable[[], None]] = field(default_factory=list)

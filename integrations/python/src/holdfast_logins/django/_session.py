@@ -19,7 +19,7 @@ from django.dispatch import receiver
 from django.http import HttpRequest
 
 from .._errors import ConfigurationError, NotLoggedInError
-from .._login import SESSION_FIELD, Login, user_id
+from .._login import SESSION_FIELD, Login, User, user_id
 from .._logins import has_ttl_for
 from ._context import current_context
 from ._settings import OWN_ENGINE, get_logins, is_test_with_stand_in, option
@@ -78,7 +78,7 @@ class CheckedSession(SessionBase):
         self._ends_if_cleared = False
         self._failure: Exception | None = None
         self._is_replacing_key = False
-        self._record_users: dict[str, str] = {}
+        self._record_users: dict[str, User] = {}
         self.is_machine = False
         context = current_context()
         context.add_session(self)
@@ -177,12 +177,12 @@ class CheckedSession(SessionBase):
         finally:
             self._is_replacing_key = earlier
 
-    def _record_user(self, value: object) -> str:
+    def _record_user(self, value: object) -> User:
         """The ID that records carry, for the one in a session."""
         key = user_id(value)
         if key not in self._record_users:
             logins = get_logins()
-            self._record_users[key] = logins.user_of(lazy_user(key), key) if logins.has_user_function else key
+            self._record_users[key] = logins.user_of(lazy_user(key), key) if logins.has_user_function else User(key)
         return self._record_users[key]
 
     def _stored_login(self, key: str) -> Login | None:

@@ -9,6 +9,7 @@ from django.conf import settings
 from django.contrib.auth import get_user_model
 from django.db import connections, router
 
+from .._login import User
 from ._settings import get_logins
 
 TENANT_LIBRARIES = ("django_tenants", "tenant_schemas")
@@ -21,7 +22,7 @@ def lazy_user(primary_key: str) -> Any:
     return model.from_db(router.db_for_read(model), [field.attname], [field.to_python(primary_key)])
 
 
-def record_user(user: Any) -> str:
+def record_user(user: Any) -> User:
     return get_logins().user_of(user, user._meta.pk.value_to_string(user))
 
 
