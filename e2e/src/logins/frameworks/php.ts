@@ -99,6 +99,7 @@ export const removal = (name: Removal['case'], what: string, ...edits: Removal['
 });
 
 const logins = 'logins/src/SessionLogins.php';
+const checks = 'logins/src/Checks.php';
 const calls = 'logins/src/DeviceCalls.php';
 const records = 'logins/src/Records.php';
 
@@ -110,18 +111,22 @@ export const sharedRemovals: readonly Removal[] = [
     '$this->suspended) : []',
   ]),
   removal('relogin', 'noticing an ended login at a logout', [logins, 'in_array(false, $existed, true)', 'false']),
-  removal('ended-request', 'a second check', [logins, '$this->withRequired($logins)', '[]']),
+  removal('ended-request', 'a second check', [checks, '$this->withRequired($logins)', '[]']),
   removal('rule-3', 'failing on an error', [logins, 'throw $error;', 'return false;']),
   removal('rule-4', 'continuing a refused request', [
-    logins,
+    checks,
     '$this->guarded($check))) {',
-    '$this->guarded($check))) { throw new HttpException(401);',
+    '$this->guarded($check))) { throw new \\Symfony\\Component\\HttpKernel\\Exception\\HttpException(401);',
   ]),
-  removal('rule-5', 'the log of refusals', [logins, '$this->logger->warning(', 'strlen(']),
+  removal('rule-5', 'the log of refusals', [checks, '$this->logger->warning(', 'strlen(']),
   removal('rule-6', 'a new secret', [calls, '$this->records->renew($login)', '$login']),
   removal('rule-6', 'stopping if the record is gone', [records, '$reply === 0 ? null : $renewed', '$renewed']),
   removal('rule-6', 'recent authentication', [calls, '$this->isConfirmed() ? $login', 'true ? $login']),
-  removal('rule-7', "the administrator's record", [logins, 'withRequired($chain)', 'withRequired([end($chain)])']),
+  removal('rule-7', "the administrator's record", [
+    checks,
+    '[...$this->withRequired($chain)]',
+    '[[$this, end($chain)]]',
+  ]),
   removal('rule-7', 'a record outside the limit', [
     logins,
     'isImpersonation: $isImpersonation',
@@ -130,8 +135,14 @@ export const sharedRemovals: readonly Removal[] = [
   removal('rule-10', 'cleaning headers', [records, 'self::cleaned($agent)', '(string) $agent']),
   removal('rule-13', 'pending records', [records, "[$isMachine ? 'MACHINE' : 'PENDING']", '[]']),
   removal('rule-11', 'refusing old logins', [
-    logins,
-    'fn () => $guard->exists($login)',
-    'fn () => $login->secret === null || $guard->exists($login)',
+    checks,
+    'fn () => $guard->exists(',
+    'fn () => $login->secret === null || $guard->exists(',
   ]),
+  removal('impersonation-address', 'withholding the address', [
+    checks,
+    '$isLast ? $this->address() : null',
+    '$this->address()',
+  ]),
+  removal('refused-impersonation', 'ending the later records', [checks, '$this->endDependents($login, $chain);', '']),
 ];

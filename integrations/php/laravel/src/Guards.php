@@ -46,7 +46,7 @@ final class Guards
 
     public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
     {
-        return array_sum(array_map(fn (GuardLogins $one) => $one->endAll($user, $reason), $this->selectedBy($user)));
+        return $this->selectedBy($user)[0]->endAll($user, $reason);
     }
 
     public function markAsAuthenticated(mixed $user): void

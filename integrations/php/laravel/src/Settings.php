@@ -30,11 +30,12 @@ final class Settings
 
         return new Records(
             $this->connection(),
-            $guard === 'web' ? $prefix : "$prefix$guard:",
+            $prefix,
             $this->limit ?? config('holdfast.limit'),
             config('holdfast.lifetime'),
             $this->user,
             (bool) config('holdfast.addresses', true),
+            $guard === 'web' ? '' : "$guard:",
         );
     }
 

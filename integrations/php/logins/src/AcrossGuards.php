@@ -6,7 +6,7 @@ namespace Holdfast\Logins;
 
 /**
  * @internal The part of `SessionLogins` for an impersonation in one guard by the user of another. Such a login
- * requires the other guard's records. The session keeps them in a field of its own, which 0.10.0 leaves alone.
+ * requires the other guard's records. The session keeps them in a field of its own.
  */
 trait AcrossGuards
 {
@@ -27,6 +27,14 @@ trait AcrossGuards
         return $this->name;
     }
 
+    /** @return non-empty-list<SessionLogins> this guard, and then the others of its kind */
+    protected function alike(): array
+    {
+        $isAlike = fn (SessionLogins $other) => $other->kind() === $this->kind();
+
+        return [$this, ...array_values(array_filter($this->others(), $isAlike))];
+    }
+
     /** @return array<string, mixed> what `storeRequirements` last wrote, in any guard */
     protected function requirements(): array
     {
@@ -45,12 +53,12 @@ trait AcrossGuards
     }
 
     /** @return array<string, list<Login>> what a new login of this user requires if it has no proof */
-    private function requiredFor(string $user): array
+    private function requiredFor(User $user): array
     {
         $required = $this->held() === [] ? [] : $this->required;
         foreach ($this->others() as $name => $other) {
             $chain = $other->held();
-            $isSameUser = $other->kind() === $this->kind() && array_column($chain, 'user') === [$user];
+            $isSameUser = count($chain) === 1 && $user->is($chain[0]->owner()) && $other->kind() === $this->kind();
             // The other guard's impersonation may itself have begun in this guard.
             $isOwn = isset($other->required[$this->name]) && $this->held() !== [];
             if ($chain !== [] && !$isOwn && !($isSameUser && !$chain[0]->isImpersonation)) {
@@ -69,8 +77,7 @@ trait AcrossGuards
     }
 
     /**
-     * Returns false if the chain depends on a login that cannot be checked, as when 0.10.0 has refused that login and
-     * emptied the session, or when its guard no longer exists.
+     * Returns false if the chain depends on a login that cannot be checked, as when its guard no longer exists.
      *
      * @param list<Login> $chain
      */
@@ -83,11 +90,12 @@ trait AcrossGuards
         return $stored === [] ? !$chain[0]->isImpersonation : array_diff_key($stored, $this->others()) === [];
     }
 
-    private function saveRequired(): void
+    /** @param array<string, list<Login>> $required */
+    private function saveRequired(array $required): void
     {
         $claimsOf = fn (array $chain) => array_map(fn (Login $login) => $login->fields(), $chain);
         $stored = $this->requirements();
-        $wanted = array_filter(array_replace($stored, [$this->name => array_map($claimsOf, $this->required)]));
+        $wanted = array_filter(array_replace($stored, [$this->name => array_map($claimsOf, $required)]));
         if ($wanted !== $stored) {
             $this->storeRequirements($wanted);
         }

@@ -4,10 +4,11 @@ declare(strict_types=1);
 
 namespace Holdfast\Logins;
 
+use Closure;
 use Stringable;
 use Symfony\Component\HttpKernel\Exception\HttpException;
 
-/** The part of `SessionLogins` with which an application lists and ends devices. */
+/** The part of `SessionLogins` with which an application lists and ends devices, in all guards of the same users. */
 trait DeviceCalls
 {
     /**
@@ -16,13 +17,17 @@ trait DeviceCalls
      */
     public function devices(): array
     {
-        return $this->records->list($this->current());
+        $user = $this->current()->owner();
+
+        return $this->listed(fn (SessionLogins $guard) => $guard->records->list($user, $guard->loginOf($user)));
     }
 
     /** @return list<Device> any user's devices, as for an administrator's page. It needs no request. */
     public function devicesOf(mixed $user): array
     {
-        return $this->records->list($this->idOf($user));
+        $user = $this->identify($user);
+
+        return $this->listed(fn (SessionLogins $guard) => $guard->records->list($user));
     }
 
     /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
@@ -47,13 +52,17 @@ trait DeviceCalls
     public function end(string|Stringable $id): bool
     {
         $id = (string) $id;
-        $login = $this->confirmed();
+        $user = $this->confirmed()->owner();
         if (!$this->recheck($this->chain)) {
             throw new HttpException(401, 'This login has ended.');
         }
-        $hasEnded = $this->records->endDevice($login->user, $id, $login);
-        if ($id === $login->id()) {
-            $this->forget();
+        $hasEnded = false;
+        foreach ($this->alike() as $guard) {
+            $own = $guard->loginOf($user);
+            $hasEnded = $guard->records->endDevice($user, $id, $own) || $hasEnded;
+            if ($id === $own?->id()) {
+                $guard->forget();
+            }
         }
 
         return $hasEnded;
@@ -70,21 +79,49 @@ trait DeviceCalls
     /** Ends all logins of any user, and returns their number. It needs no request. */
     public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
     {
-        $user = $this->idOf($user);
-        // The request may log in again afterwards, unless somebody else had already ended its login.
-        $isOwn = in_array($user, array_column($this->chain, 'user'), true) && $this->recheck($this->chain);
-        $count = $this->records->endAll($user, reason: $reason);
-        if ($isOwn) {
-            $this->forget();
+        $user = $this->identify($user);
+        $count = 0;
+        foreach ($this->alike() as $guard) {
+            // The request may log in again afterwards, unless somebody else had already ended its login.
+            $isOwn = $user->indexIn($guard->chain) !== null && $guard->recheck($guard->chain);
+            $count += $guard->records->endAll($user, reason: $reason);
+            if ($isOwn) {
+                $guard->forget();
+            }
         }
 
         return $count;
     }
 
-    /** Returns null, and ends nothing, if this device's record is gone. */
+    /** Returns null, and ends nothing, if this device's record is gone. It keeps its logins in the other guards. */
     protected function renewAndEndOthers(string $reason = Reason::PASSWORD_CHANGE): ?int
     {
-        $login = $this->current();
+        $user = $this->current()->owner();
+        $renewed = $this->renew();
+        if ($renewed === null) {
+            return null;
+        }
+        $count = 0;
+        foreach ($this->alike() as $guard) {
+            $kept = $guard === $this ? $renewed : ($guard->loginOf($user) === null ? null : $guard->renew());
+            $count += $guard->records->endAll($user, $kept, $reason);
+        }
+
+        return $count;
+    }
+
+    /** This guard's login in the request, if it is this user's. */
+    protected function loginOf(User $user): ?Login
+    {
+        $this->start();
+
+        return $user->is($this->owner()) ? $this->last() : null;
+    }
+
+    /** Moves the request's record to a new secret. Refuses the request, and returns null, if a record is gone. */
+    private function renew(): ?Login
+    {
+        $login = $this->last();
         if (!$this->recheck(array_slice($this->chain, 0, -1))) {
             return null;
         }
@@ -98,7 +135,19 @@ trait DeviceCalls
         $this->save(true);
         $this->replaceRequired($login, $renewed);
 
-        return $this->records->endAll($login->user, $renewed, $reason);
+        return $renewed;
+    }
+
+    /**
+     * @param Closure(SessionLogins): list<Device> $list
+     * @return list<Device> oldest first
+     */
+    private function listed(Closure $list): array
+    {
+        $devices = array_merge(...array_map($list, $this->alike()));
+        usort($devices, fn (Device $left, Device $right) => $left->createdAt <=> $right->createdAt);
+
+        return $devices;
     }
 
     private function confirmed(): Login

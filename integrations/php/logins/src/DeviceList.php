@@ -20,8 +20,7 @@ final class DeviceList
     public function __construct(array $rows, string $prefix, private readonly ?string $currentId)
     {
         foreach ($rows as $row) {
-            // An older proxy reports neither a state nor addresses.
-            [$key, $created, $used, $value, $label, $state, $addresses] = [...$row, null, null];
+            [$key, $created, $used, $value, $label, $state, $addresses] = $row;
             $id = substr($key, strlen($prefix));
             $details = json_decode((string) $value, true);
             $text = fn (string $name) => is_string($details[$name] ?? null) ? $details[$name] : '';

@@ -13,6 +13,7 @@ final class Login
         public readonly string $user,
         #[\SensitiveParameter] public readonly ?string $secret = null,
         public readonly bool $isImpersonation = false,
+        public readonly string $place = '',
     ) {
     }
 
@@ -26,6 +27,11 @@ final class Login
         throw new LoginsException("a user's ID must be text or an integer, but is $found.");
     }
 
+    public function owner(): User
+    {
+        return new User($this->user, $this->place);
+    }
+
     public function id(): string
     {
         $letter = $this->secret === null ? 't' : ($this->isImpersonation ? 'i' : 'd');
@@ -33,14 +39,14 @@ final class Login
         return $letter . substr(hash('sha256', $this->secret ?? $this->user), 0, 31);
     }
 
-    /** @return array{string, ?string, bool} the constructor's arguments, which a session can keep as JSON */
+    /** @return list<mixed> the constructor's arguments, which a session can keep as JSON */
     public function fields(): array
     {
-        return [$this->user, $this->secret, $this->isImpersonation];
+        return [$this->user, $this->secret, $this->isImpersonation, ...($this->place === '' ? [] : [$this->place])];
     }
 
     public function withNewSecret(): self
     {
-        return new self($this->user, bin2hex(random_bytes(24)), $this->isImpersonation);
+        return new self($this->user, bin2hex(random_bytes(24)), $this->isImpersonation, $this->place);
     }
 }

@@ -14,8 +14,6 @@ final class Records
     private const TTL_FACTOR = 1020;
     private const TRANSITION_BATCH = 100;
 
-    private readonly Commands $commands;
-    private readonly string $keys;
     private readonly Closure|int|null $limit;
     private readonly ?int $lifetime;
 
@@ -23,6 +21,7 @@ final class Records
      * @param mixed $limit a number of devices, or a closure that returns one for the framework's user. Null for none.
      * @param ?Closure(object): mixed $user returns the lasting ID of the framework's user
      * @param bool $keepsAddresses with false, no record gets an address
+     * @param string $guard the guard's part of a key, such as `admin:`, which follows the prefix and the place
      */
     public function __construct(
         private readonly Connection $connection,
@@ -31,9 +30,8 @@ final class Records
         mixed $lifetime = null,
         private readonly ?Closure $user = null,
         private readonly bool $keepsAddresses = true,
+        private readonly string $guard = '',
     ) {
-        $this->commands = new Commands($connection);
-        $this->keys = "{$prefix}login:";
         $this->limit = $limit instanceof Closure ? $limit : self::optional('the limit', $limit);
         $this->lifetime = self::optional('the lifetime', $lifetime);
     }
@@ -76,11 +74,11 @@ final class Records
         }
         $limit = $login->isImpersonation || $isMachine ? null : $this->limitOf($account);
         if ($limit !== null) {
-            array_push($words, 'LIMIT', $limit, 'PREFIX', "{$this->keys}d");
+            array_push($words, 'LIMIT', $limit, 'PREFIX', $this->keys($login->place) . 'd');
         }
         $state = $login->isImpersonation ? [] : [$isMachine ? 'MACHINE' : 'PENDING'];
-        $newer = [...$this->addressWords($login, $address), ...$state];
-        $this->commands->sendWith(['SESSION.CREATE', ...$words, 'AGENT', $details['agent']], $newer);
+        array_push($words, 'AGENT', $details['agent'], ...$this->addressWords($login, $address), ...$state);
+        $this->send('SESSION.CREATE', ...$words);
 
         return $login;
     }
@@ -88,17 +86,16 @@ final class Records
     /** @param ?int $ttl replaces the record's TTL. Without it, the check makes a pending login a device. */
     public function check(Login $login, ?int $ttl = null, ?string $address = null, bool $keepsExpiry = false): bool
     {
-        $growth = $ttl === null ? [] : ['PX', $ttl * self::TTL_FACTOR];
-        $words = ['SESSION.CHECK', $this->key($login), $login->user, ...$growth];
-        $newer = [...($keepsExpiry && $ttl === null ? ['KEEPTTL'] : []), ...$this->addressWords($login, $address)];
+        $expiry = $ttl === null ? ($keepsExpiry ? ['KEEPTTL'] : []) : ['PX', $ttl * self::TTL_FACTOR];
+        $options = [...$expiry, ...$this->addressWords($login, $address)];
 
-        return $this->commands->sendWith($words, $newer, trustsRefusal: true) !== 0;
+        return $this->send('SESSION.CHECK', $this->key($login), $login->user, ...$options) !== 0;
     }
 
     /** Gives a record that was just checked this TTL, unless it has a longer one, as that of a remembered login. */
     public function lengthen(Login $login, int $ttl): void
     {
-        $remainingMs = $login->secret === null ? -1 : $this->commands->send('PTTL', $this->key($login));
+        $remainingMs = $login->secret === null ? -1 : $this->send('PTTL', $this->key($login));
         if ($remainingMs >= 0 && $remainingMs < $ttl * 1000) {
             $this->check($login, $ttl);
         }
@@ -108,25 +105,25 @@ final class Records
     public function renew(Login $login): ?Login
     {
         $renewed = $login->withNewSecret();
-        $reply = $this->commands->send('SESSION.RENAME', $this->key($login), $this->key($renewed), $login->user);
+        $reply = $this->send('SESSION.RENAME', $this->key($login), $this->key($renewed), $login->user);
 
         return $reply === 0 ? null : $renewed;
     }
 
     /**
-     * @param Login|string $of the request's login, or any user
+     * @param ?Login $current the request's own login
      * @return list<Device>
      */
-    public function list(Login|string $of): array
+    public function list(User|string $user, ?Login $current = null): array
     {
-        return ($of instanceof Login ? $this->listOf($of->user, $of) : $this->listOf($of, null))->devices();
+        return $this->listOf(User::from($user), $current)->devices();
     }
 
     /** Ends the login and its user's earlier logins. Returns false if somebody else had already ended it. */
     public function logOut(Login $login, string $reason = Reason::LOGOUT): bool
     {
         // The end of an impersonation ends none of the target's devices, so it leaves their old logins alone.
-        $existed = $login->isImpersonation || $this->end(new Login($login->user), $reason);
+        $existed = $login->isImpersonation || $this->end($login->owner()->earlierLogin(), $reason);
 
         return $login->secret === null ? $existed : $this->end($login, $reason);
     }
@@ -134,38 +131,51 @@ final class Records
     /** Deletes this record alone, and returns whether it existed. */
     public function end(Login $login, string $reason): bool
     {
-        return $this->delete([$login->id()], $reason);
+        return $this->delete($login->place, [$login->id()], $reason);
     }
 
     /** Ends every record that the device stands for in the list, and returns whether the user had this device. */
-    public function endDevice(string $user, string $id, ?Login $current = null): bool
+    public function endDevice(User $user, string $id, ?Login $current = null): bool
     {
         if (!preg_match('/^[dit][0-9a-f]{31}$/D', $id)) {
             return false;
         }
-        $hadTransition = $this->end(new Login($user), Reason::OTHER_DEVICE);
-        if ($id === (new Login($user))->id()) {
+        $hadTransition = $this->end($user->earlierLogin(), Reason::OTHER_DEVICE);
+        if ($id === $user->earlierLogin()->id()) {
             return $hadTransition;
         }
 
-        return $this->delete($this->listOf($user, $current)->idsWith($id), Reason::OTHER_DEVICE);
+        return $this->delete($user->place, $this->listOf($user, $current)->idsWith($id), Reason::OTHER_DEVICE);
     }
 
-    public function endAll(string $user, ?Login $except = null, string $reason = Reason::APPLICATION): int
+    public function endAll(User|string $user, ?Login $except = null, string $reason = Reason::APPLICATION): int
     {
-        $kept = $except === null ? [] : ['EXCEPT', $this->key($except)];
-        $words = ['SESSION.DELUSER', $user, 'PREFIX', $this->keys, ...$kept];
+        $user = User::from($user);
+        $options = [...($except === null ? [] : ['EXCEPT', $this->key($except)]), 'REASON', $reason];
 
-        return $this->commands->sendWith($words, ['REASON', $reason], trustsRefusal: true);
+        return $this->send('SESSION.DELUSER', $user->id, 'PREFIX', $this->keys($user->place), ...$options);
+    }
+
+    /** @param ?string $tenant as for `beginTransition` */
+    public function hasRunTransition(?string $tenant = null, string $place = ''): bool
+    {
+        return $this->sendAll([['EXISTS', $this->marker()], ['EXISTS', $this->marker($tenant, $place)]]) !== [0, 0];
+    }
+
+    /** Makes every later transition fail, also for single tenants. */
+    public function closeTransition(): void
+    {
+        $this->send('SET', $this->marker(), date(DATE_ATOM));
     }
 
     /**
      * Creates a record for each user's logins from before the package, and returns their number.
      *
      * @param iterable<mixed> $users the IDs that the records carry, as `userOf` returns them
-     * @param ?string $tenant the tenant of these users. The transition runs once for each.
+     * @param ?string $tenant the tenant of these users, if a function names them. The transition runs once for each.
+     * @param string $place where these users are stored, if no function names them. It also runs once for each.
      */
-    public function beginTransition(iterable $users, mixed $days, ?string $tenant = null): int
+    public function beginTransition(iterable $users, mixed $days, ?string $tenant = null, string $place = ''): int
     {
         $ms = (string) (self::positive('the number of days', $days) * 86_400_000);
         if ($tenant === '') {
@@ -174,51 +184,82 @@ final class Records
         if ($tenant !== null && $this->user === null) {
             throw new LoginsException("a tenant's transition needs the setting `user`, which tells users apart.");
         }
-        $ofSite = "{$this->prefix}transition";
-        $marker = $tenant === null ? $ofSite : "$ofSite:$tenant";
-        if ($this->commands->sendAll([['EXISTS', $ofSite], ['EXISTS', $marker]]) !== [0, 0]) {
+        if ($this->hasRunTransition($tenant, $place)) {
             throw new LoginsException('the transition has run already. A second run would revive ended logins.');
         }
         $rest = ['{"agent":"","address":""}', 'PX', $ms, 'LIFETIME', $ms];
         [$count, $batch] = [0, []];
         foreach ($users as $id) {
-            $login = new Login(Login::userOf($id));
+            $login = new Login(Login::userOf($id), place: $place);
             if (count($batch) === self::TRANSITION_BATCH) {
-                $this->commands->sendAll(array_splice($batch, 0));
+                $this->sendAll(array_splice($batch, 0));
             }
             $batch[] = ['SESSION.CREATE', $this->key($login), $login->user, ...$rest];
             $count++;
         }
         // An empty list is probably a mistake, which must not use up the only run.
         if ($count > 0) {
-            $this->commands->sendAll($batch);
-            $this->commands->send('SET', $marker, date(DATE_ATOM));
+            $this->sendAll($batch);
+            $this->send('SET', $this->marker($tenant, $place), date(DATE_ATOM));
         }
 
         return $count;
     }
 
-    private function listOf(string $user, ?Login $current): DeviceList
+    private function listOf(User $user, ?Login $current): DeviceList
     {
-        $words = ['SESSION.LIST', $user, 'PREFIX', $this->keys, 'WITHVALUES'];
-        $rows = $this->commands->sendWith($words, ['WITHSTATE', 'WITHADDRESSES']);
+        $keys = $this->keys($user->place);
+        $rows = $this->send('SESSION.LIST', $user->id, 'PREFIX', $keys, 'WITHVALUES', 'WITHSTATE', 'WITHADDRESSES');
 
-        return new DeviceList($rows, $this->keys, $current?->id());
+        return new DeviceList($rows, $keys, $current?->id());
     }
 
     /** @param list<string> $ids */
-    private function delete(array $ids, string $reason): bool
+    private function delete(string $place, array $ids, string $reason): bool
     {
         // A cluster client cannot delete keys of several slots with one command.
-        $newer = array_map(fn (string $id) => ['SESSION.END', $this->keys . $id, 'REASON', $reason], $ids);
-        $older = array_map(fn (string $id) => ['DEL', $this->keys . $id], $ids);
+        $end = fn (string $id) => ['SESSION.END', $this->keys($place) . $id, 'REASON', $reason];
 
-        return array_sum($this->commands->sendEither($newer, $older, trustsRefusal: true)) > 0;
+        return array_sum($this->sendAll(array_map($end, $ids))) > 0;
+    }
+
+    private function send(string|int ...$words): mixed
+    {
+        return $this->sendAll([$words])[0];
+    }
+
+    /**
+     * @param list<list<string|int>> $commands
+     * @return list<mixed>
+     */
+    private function sendAll(array $commands): array
+    {
+        $texts = array_map(fn (array $words) => array_map(strval(...), $words), $commands);
+        $replies = $texts === [] ? [] : $this->connection->send(...$texts);
+
+        return in_array(null, $replies, true)
+            ? throw new LoginsException("{$texts[0][0]} got no reply. Check that the proxy is running.")
+            : $replies;
+    }
+
+    private function prefixOf(string $place): string
+    {
+        return $this->prefix . ($place === '' ? '' : "@$place:") . $this->guard;
+    }
+
+    private function marker(?string $tenant = null, string $place = ''): string
+    {
+        return $this->prefixOf($place) . 'transition' . ($tenant === null ? '' : ":$tenant");
+    }
+
+    private function keys(string $place): string
+    {
+        return $this->prefixOf($place) . 'login:';
     }
 
     private function key(Login $login): string
     {
-        return $this->keys . $login->id();
+        return $this->keys($login->place) . $login->id();
     }
 
     private function limitOf(?Closure $account): ?int

@@ -10,6 +10,7 @@ use Predis\Command\RawCommand;
 use Predis\Connection\Cluster\RedisCluster as PredisCluster;
 use Predis\Response\ErrorInterface;
 use RedisCluster;
+use RedisException;
 use RuntimeException;
 use Throwable;
 
@@ -51,15 +52,11 @@ final class RedisConnection implements Connection
         } catch (LoginsException $error) {
             throw $error;
         } catch (Throwable $error) {
-            $explained = LoginsException::explaining($error->getMessage());
-            if ($explained->isUnknownForm) {
-                throw $explained;
-            }
+            $explained = LoginsException::explaining($error);
             $this->client = null;
             $this->discard?->__invoke();
             // A worker that outlives its requests learns only now that the proxy has closed its idle connection.
-            $isReply = preg_match('/^[A-Z]{3,} /', $error->getMessage());
-            $wasClosed = $isReused && !$isReply && microtime(true) - $start < 1;
+            $wasClosed = $isReused && $explained->isNetworkError && microtime(true) - $start < 1;
 
             return $wasClosed && in_array($commands[0][0], self::REPEATABLE, true)
                 ? $this->send(...$commands)
@@ -107,6 +104,6 @@ final class RedisConnection implements Connection
             $client->rawCommand(...$words);
         }
 
-        return array_map($checked, $checked($client->exec()) ?? throw new RuntimeException('no reply'));
+        return array_map($checked, $checked($client->exec()) ?? throw new RedisException('no reply'));
     }
 }

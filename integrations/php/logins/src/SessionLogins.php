@@ -14,6 +14,7 @@ use Throwable;
 abstract class SessionLogins
 {
     use AcrossGuards;
+    use Checks;
     use DeviceCalls;
 
     protected const CONFIRMATION_SECONDS = 600;
@@ -23,17 +24,18 @@ abstract class SessionLogins
     protected int $authenticatedAt = 0;
     /** @var list<Login> the chain that somebody else ended while this request ran. Only credentials replace it. */
     private array $ended = [];
-    /** @var array<string, bool> the replies of this request's checks */
-    private array $checked = [];
     /** The TTL of the device's record, if this request has created it. A check with a TTL leaves it pending. */
     private ?int $createdFor = null;
     /** The session's TTL that the records are known to outlast. */
     private int $coveredTtl = 0;
     private bool $isMachine = false;
     /** The user whom the application has authenticated in this request. */
-    private ?string $proven = null;
+    private ?User $proven = null;
     /** Repeats this request's last login with proof, if it had none. */
     private ?Closure $enterWithProof = null;
+    /** @var list<array{SessionLogins, Login}> the logins behind the impersonation that the request came with */
+    private array $impersonators = [];
+    private bool $hasReturned = false;
 
     /** @param string $name the guard's name, as `others()` of the other guards has it */
     public function __construct(
@@ -58,8 +60,8 @@ abstract class SessionLogins
      */
     public function markAsAuthenticated(mixed $user): void
     {
-        $this->proven = $this->idOf($user);
-        if ($this->proven === $this->user()) {
+        $this->proven = $this->identify($user);
+        if ($this->proven->is($this->owner())) {
             $this->enterWithProof?->__invoke();
         }
     }
@@ -79,6 +81,12 @@ abstract class SessionLogins
     protected function idOf(mixed $user): string
     {
         return Login::userOf($user);
+    }
+
+    /** Adds the place where the account is stored, if a subclass knows tenants. */
+    protected function identify(mixed $user): User
+    {
+        return $user instanceof User ? $user : new User($this->idOf($user));
     }
 
     protected function address(): ?string
@@ -104,39 +112,7 @@ abstract class SessionLogins
     protected function save(bool $hasNewSecret): void
     {
         $this->store($hasNewSecret);
-        $this->saveRequired();
-    }
-
-    /**
-     * Checks the logins of a session.
-     *
-     * @param ?array<string, mixed> $state what `store` wrote
-     * @param Login ...$found the users that the framework has in the session, without secrets
-     */
-    protected function admitSession(?array $state, Login ...$found): bool
-    {
-        $chain = array_map(fn (array $fields) => new Login(...$fields), $state['chain'] ?? []);
-        if ($chain !== [] && end($chain)->user === end($found)->user) {
-            $this->coveredTtl = $state['ttl'] ?? 0;
-
-            return $this->admit($chain, $state['authenticatedAt']);
-        }
-
-        // A test helper's login stands for a fresh one.
-        return $this->admit($found, $this->records->isStandIn() ? time() : 0);
-    }
-
-    /**
-     * Checks the login of a "remember me" cookie.
-     *
-     * @param int $ttl the seconds for which the framework keeps an idle session, which such a login outlasts
-     */
-    protected function admitRemembered(string $user, string $cookie, int $ttl = 0): bool
-    {
-        $secret = $this->request()->cookies->all()[$cookie] ?? null;
-        $this->coveredTtl = $ttl;
-
-        return $this->admit([new Login($user, is_string($secret) ? $secret : null)], 0);
+        $this->saveRequired($this->required);
     }
 
     /** Lengthens the records of an admitted session if its TTL has grown. Otherwise it sends no command. */
@@ -161,17 +137,18 @@ abstract class SessionLogins
      * @param ?Closure(): object $account returns the framework's user, if the function for the limit needs it
      */
     protected function enter(
-        string $user,
+        User|string $user,
         bool $isAuthenticated,
         int $ttl,
         ?int $rememberedFor,
         ?Closure $account = null,
     ): void {
-        $isAuthenticated = $isAuthenticated || $user === $this->proven;
+        $user = User::from($user);
+        $isAuthenticated = $isAuthenticated || $user->is($this->proven);
         $chain = $isAuthenticated ? ($this->chain ?: $this->suspended) : $this->held();
         // A repeated login, or the return from an impersonation, keeps its record.
-        $at = array_search($user, array_column($chain, 'user'), true);
-        $isNew = $at === false || ($isAuthenticated && $chain[$at]->isImpersonation);
+        $at = $user->indexIn($chain);
+        $isNew = $at === null || ($isAuthenticated && $chain[$at]->isImpersonation);
         $kept = $isNew ? ($isAuthenticated ? [] : $chain) : array_slice($chain, 0, $at + 1);
         $required = $isNew && !$isAuthenticated ? $this->requiredFor($user) : $this->required;
         $isImpersonation = $isNew && !$isAuthenticated && ($kept !== [] || $required !== []);
@@ -182,7 +159,7 @@ abstract class SessionLogins
             $this->guarded(fn () => $this->records->logOut($login, $reason));
         }
         if ($isNew) {
-            $login = new Login($user, isImpersonation: $isImpersonation);
+            $login = new Login($user->id, isImpersonation: $isImpersonation, place: $user->place);
             $kept[] = $this->create($login, $isImpersonation ? $ttl : $longest, $account);
         } elseif ($rememberedFor !== null && $kept[0]->secret !== null && !$kept[0]->isImpersonation) {
             $this->guarded(fn () => $this->records->check($kept[0], $longest));
@@ -202,7 +179,17 @@ abstract class SessionLogins
         [$this->chain, $this->suspended, $this->ended] = [$kept, [], []];
         $again = fn () => $this->enter($user, true, $ttl, $rememberedFor, $account);
         $this->enterWithProof = $isAuthenticated ? null : $again;
+        $this->noteReturn($user, $isAuthenticated);
         $this->save($isNew);
+    }
+
+    /**
+     * Whether the request came with an impersonation that has ended without a return. Ask when the request ends, and
+     * then remove what the session had, because it may name the administrator for a way back.
+     */
+    protected function hasAbandonedImpersonation(): bool
+    {
+        return $this->impersonators !== [] && !$this->hasReturned && !$this->last()?->isImpersonation;
     }
 
     protected function logOut(string $reason = Reason::LOGOUT): void
@@ -215,6 +202,7 @@ abstract class SessionLogins
         }
         // A request that is dispatched within this one loads the stored session, which still has the login.
         [$this->chain, $this->suspended, $this->authenticatedAt, $this->checked] = [[], [], 0, []];
+        $this->saveRequired([]);
     }
 
     /**
@@ -228,6 +216,9 @@ abstract class SessionLogins
         if ($this->isRequired()) {
             return;
         }
+        if ($this->suspended !== []) {
+            $this->saveRequired([]);
+        }
         foreach (array_splice($this->suspended, 0) as $login) {
             if ($login->isImpersonation) {
                 $this->records->end($login, Reason::IMPERSONATION_END);
@@ -239,14 +230,24 @@ abstract class SessionLogins
 
     protected function user(): ?string
     {
-        return $this->chain === [] ? null : $this->chain[count($this->chain) - 1]->user;
+        return $this->last()?->user;
+    }
+
+    protected function owner(): ?User
+    {
+        return $this->last()?->owner();
+    }
+
+    protected function last(): ?Login
+    {
+        return $this->chain[count($this->chain) - 1] ?? null;
     }
 
     protected function current(): Login
     {
         $this->start();
 
-        return $this->chain[count($this->chain) - 1] ?? throw new HttpException(401, 'Log in first.');
+        return $this->last() ?? throw new HttpException(401, 'Log in first.');
     }
 
     /**
@@ -273,65 +274,22 @@ abstract class SessionLogins
         return $this->guarded($create);
     }
 
-    /** @param list<Login> $chain */
-    private function admit(array $chain, int $authenticatedAt): bool
+    /** A login without proof, in any guard, as a user behind the request's impersonation is the return from it. */
+    private function noteReturn(User $user, bool $isAuthenticated): void
     {
-        if (!$this->loadRequired($chain)) {
-            $this->refuse($chain[0]);
-
-            return false;
-        }
-        foreach ($this->withRequired($chain) as [$guard, $login]) {
-            $check = fn () => $guard->exists($login);
-            if (!($guard->checked[$login->id() . $login->user] ??= $this->guarded($check))) {
-                $this->refuse($login);
-
-                return false;
+        foreach ([$this, ...array_values($this->others())] as $impersonated) {
+            foreach ($impersonated->impersonators as [$guard, $login]) {
+                if ($guard === $this && $user->is($login->owner())) {
+                    $impersonated->hasReturned = !$isAuthenticated;
+                }
             }
         }
-        [$this->chain, $this->authenticatedAt] = [$chain, $authenticatedAt];
-        $this->suspendRequired();
-
-        return true;
-    }
-
-    /**
-     * Whether these records of the request, and those that they require, still exist. Otherwise the request is refused.
-     *
-     * @param list<Login> $logins
-     */
-    private function recheck(array $logins): bool
-    {
-        foreach ($this->withRequired($logins) as [$guard, $login]) {
-            if (!$guard->exists($login)) {
-                $this->refuse($login);
-
-                return false;
-            }
-        }
-
-        return true;
-    }
-
-    private function exists(Login $login): bool
-    {
-        $ttl = $login->secret !== null && !$login->isImpersonation ? $this->createdFor : null;
-
-        return $this->records->check($login, $ttl, $this->address(), !$this->renewsSession());
-    }
-
-    private function refuse(Login $login): void
-    {
-        $reason = $login->secret === null ? 'it is from before the package was installed' : 'it has ended or expired';
-        $user = json_encode($login->user, JSON_INVALID_UTF8_SUBSTITUTE);
-        $this->logger->warning("Holdfast: refused a login of user $user: $reason.");
-        $this->ended = $this->chain ?: $this->ended;
-        $this->forget();
     }
 
     private function forget(): void
     {
         [$this->chain, $this->suspended, $this->authenticatedAt, $this->checked] = [[], [], 0, []];
+        $this->saveRequired([]);
         $this->clear();
     }
 }

@@ -49,7 +49,7 @@ final class StandIn implements Connection
             'SESSION.RENAME' => $this->rename($first, $second, $rest[0]),
             'SESSION.LIST' => $this->rows($first, $rest[0]),
             'SESSION.DELUSER' => $this->endUser($first, $rest[0], $options['EXCEPT'] ?? ''),
-            'DEL', 'SESSION.END' => $this->end($first),
+            'SESSION.END' => $this->end($first),
             // Only the lifetime ends a record here.
             'PTTL' => PHP_INT_MAX,
             // The transition's marker, which the stand-in does not need.

@@ -1,0 +1,142 @@
+<?php
+
+declare(strict_types=1);
+
+namespace Holdfast\Logins;
+
+/** @internal The part of `SessionLogins` that admits or refuses a request. */
+trait Checks
+{
+    /** @var array<string, bool> the replies of this request's checks */
+    private array $checked = [];
+
+    /**
+     * Checks the logins of a session.
+     *
+     * @param ?array<string, mixed> $state what `store` wrote
+     * @param Login ...$found the users that the framework has in the session, without secrets
+     */
+    protected function admitSession(?array $state, Login ...$found): bool
+    {
+        $chain = array_map(fn (array $fields) => new Login(...$fields), $state['chain'] ?? []);
+        if ($chain === [] || end($chain)->user !== end($found)->user) {
+            // A test helper's login stands for a fresh one.
+            return $this->admit($found, $this->records->isStandIn() ? time() : 0);
+        }
+        if (end($chain)->place !== end($found)->place) {
+            // The refusal takes the browser's secrets, so no list may go on showing these logins.
+            foreach (array_filter($chain, fn (Login $login) => $login->secret !== null) as $login) {
+                $this->guarded(fn () => $this->records->end($login, Reason::APPLICATION));
+            }
+            $this->refuse(end($chain), "it belongs to another tenant's database");
+
+            return false;
+        }
+        $this->coveredTtl = $state['ttl'] ?? 0;
+
+        return $this->admit($chain, $state['authenticatedAt']);
+    }
+
+    /**
+     * Checks the login of a "remember me" cookie.
+     *
+     * @param int $ttl the seconds for which the framework keeps an idle session, which such a login outlasts
+     */
+    protected function admitRemembered(User|string $user, string $cookie, int $ttl = 0): bool
+    {
+        $user = User::from($user);
+        $secret = $this->request()->cookies->all()[$cookie] ?? null;
+        $this->coveredTtl = $ttl;
+
+        return $this->admit([new Login($user->id, is_string($secret) ? $secret : null, place: $user->place)], 0);
+    }
+
+    /** @param non-empty-list<Login> $chain */
+    private function admit(array $chain, int $authenticatedAt): bool
+    {
+        if (!$this->loadRequired($chain)) {
+            $this->endImpersonations($chain);
+            $this->refuse($chain[0], "its administrator's login cannot be checked");
+
+            return false;
+        }
+        $logins = [...$this->withRequired($chain)];
+        foreach ($logins as [$guard, $login]) {
+            $check = fn () => $guard->exists($login, $login === end($chain));
+            if (!($guard->checked["$login->place:{$login->id()}$login->user"] ??= $this->guarded($check))) {
+                $this->endDependents($login, $chain);
+                $this->refuse($login);
+
+                return false;
+            }
+        }
+        [$this->chain, $this->authenticatedAt] = [$chain, $authenticatedAt];
+        $this->impersonators = array_slice($logins, 0, -1);
+        $this->suspendRequired();
+
+        return true;
+    }
+
+    /**
+     * Whether these records of the request, and those that they require, still exist. Otherwise the request is refused.
+     *
+     * @param list<Login> $logins
+     */
+    private function recheck(array $logins): bool
+    {
+        foreach ($this->withRequired($logins) as [$guard, $login]) {
+            if (!$guard->exists($login, $login === $this->last())) {
+                $this->endDependents($login, $this->chain);
+                $this->refuse($login);
+
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /** Only the last login gets the address, because an impersonation may be another person on the same browser. */
+    private function exists(Login $login, bool $isLast = false): bool
+    {
+        $ttl = $login->secret !== null && !$login->isImpersonation ? $this->createdFor : null;
+        $isLast = $isLast && array_column($this->requirements(), $this->name) === [];
+
+        return $this->records->check($login, $ttl, $isLast ? $this->address() : null, !$this->renewsSession());
+    }
+
+    /**
+     * Ends the impersonations that depend on a missing login, which may be another guard's.
+     *
+     * @param list<Login> $chain this guard's logins
+     */
+    private function endDependents(Login $missing, array $chain): void
+    {
+        $later = function (array $logins) use ($missing): ?array {
+            $at = array_search($missing, $logins, true);
+
+            return $at === false ? null : array_slice($logins, $at + 1);
+        };
+        foreach ($this->required as $name => $logins) {
+            $this->guarded(fn () => $this->others()[$name]->endImpersonations($later($logins) ?? []));
+        }
+        $this->endImpersonations($later($chain) ?? $chain);
+    }
+
+    /** @param list<Login> $logins */
+    private function endImpersonations(array $logins): void
+    {
+        foreach (array_filter($logins, fn (Login $login) => $login->isImpersonation) as $login) {
+            $this->guarded(fn () => $this->records->end($login, Reason::IMPERSONATION_END));
+        }
+    }
+
+    private function refuse(Login $login, ?string $reason = null): void
+    {
+        $reason ??= $login->secret === null ? 'it is from before the package was installed' : 'it has ended or expired';
+        $user = json_encode($login->user, JSON_INVALID_UTF8_SUBSTITUTE);
+        $this->logger->warning("Holdfast: refused a login of user $user: $reason.");
+        $this->ended = $this->chain ?: $this->ended;
+        $this->forget();
+    }
+}
