@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
 import { Requester } from '@holdfast/frontend';
-import { invalid, prefixOf } from '@holdfast/protocol';
+import { invalid, limits, prefixOf } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 
@@ -45,6 +45,14 @@ describe('the commands on login records', () => {
     assert.equal(await inDb3.call('SESSION.CHECK', `${prefix}a`, user), 0);
     assert.equal(await server.node.client().deleteByUser(user), 1);
     assert.deepEqual([await check('a', 'PX', DAY_MS), await redis.exists(`${prefix}a`)], [0, 0]);
+  });
+
+  it('cap a time beyond the longest TTL, as that of a session of 100 years with its margin', async () => {
+    const longMs = Math.ceil(limits.ttlMsMax * 1.02);
+    assert.equal(await redis.call('SESSION.CREATE', `${prefix}a`, user, 'v', 'PX', longMs, 'LIFETIME', longMs), 'OK');
+    assert.deepEqual([await create('b'), await check('b', 'PX', longMs)], ['OK', 1]);
+    const [created, extended] = [await metadata('a'), await metadata('b')];
+    assert.deepEqual([created.ttlMs, created.lifetimeMs, extended.ttlMs], new Array(3).fill(limits.ttlMsMax));
   });
 
   it('accept a repeated creation without a change, and refuse any other existing key', async () => {
@@ -194,7 +202,7 @@ describe('the commands on login records', () => {
       [created, /needs a TTL/],
       [[...created, 'PX', 0], /PX must be/],
       [[...created, 'PX', '1.5'], /PX must be/],
-      [[...created, 'PX', '9'.repeat(18)], /PX must be/],
+      [[...created, 'PX', '9'.repeat(20)], /PX must be/],
       [[...created, 'PX', 1, 'PX', 1], /syntax error/],
       [[...created, 'PX', 1, 'LIFETIME', -1], /LIFETIME must be/],
       [[...created, 'PX', 1, 'LIMIT', 1], /LIMIT together with the PREFIX/],

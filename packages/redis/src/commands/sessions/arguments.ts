@@ -55,12 +55,13 @@ export function userIn(bytes: Buffer | undefined): string {
   return textIn(bytes, 'user');
 }
 
+/** A longer duration than any key can have is capped, as in `SET`, because a package adds a margin to its framework's. */
 export function durationIn(options: ReadonlyMap<string, Buffer>, name: string): number | undefined {
   const given = options.get(name);
   if (given === undefined) return undefined;
   const durationMs = Number(integerIn(given) ?? 0);
-  if (durationMs >= 1 && durationMs <= limits.ttlMsMax) return durationMs;
-  throw new ReplyError(`ERR ${name} must be a whole number of milliseconds from 1 to ${limits.ttlMsMax}`);
+  if (durationMs >= 1) return Math.min(durationMs, limits.ttlMsMax);
+  throw new ReplyError(`ERR ${name} must be a positive whole number of milliseconds`);
 }
 
 export function ignoreFailure(error: unknown): void {
