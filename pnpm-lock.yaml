@@ -263,6 +263,9 @@ importers:
       express-session:
         specifier: 1.19.0
         version: 1.19.0(supports-color@10.2.2)
+      ioredis:
+        specifier: 5.11.1
+        version: 5.11.1(supports-color@10.2.2)
       redis:
         specifier: 6.4.0
         version: 6.4.0

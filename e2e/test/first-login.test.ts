@@ -140,7 +140,7 @@ describeInBrowser('a first login', function (browser) {
     await until('Ann is still logged in', async () => (await headingOf(page)) === LOGGED_IN, 120_000);
   });
 
-  it("logs out with the README's three lines and its command", async () => {
+  it("logs out with the README's lines and commands", async () => {
     await startStep('npm start -- --nodes 1');
     const lines = replaced(blockOf(readme, 'expressLogins'), { ...ports, "'holdfast/": "'@holdfast/" });
     const application = readFromClone('examples/first-login/src/main.js')

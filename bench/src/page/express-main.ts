@@ -19,7 +19,8 @@ async function listen(url: string): Promise<number> {
   store.touch = async (_id, _session, done) => done?.();
   const application = express();
   application.use(session({ store, secret: 'benchmark', resave: false, saveUninitialized: false }));
-  if (kind === 'holdfast') application.use(expressLogins({ url, prefix: 'express:', store }));
+  if (kind === 'holdfast')
+    application.use(expressLogins({ url, prefix: 'express:', store, user: (data) => Reflect.get(data, 'userId') }));
   application.get('/login/:user/:ttlMs', ({ session, params }, response) => {
     session.cookie.maxAge = Number(params.ttlMs);
     Object.assign(session, { userId: params.user, filler: 'x'.repeat(FILLER_BYTES) });

@@ -23,14 +23,14 @@ await client.connect();
 const store = new RedisStore({ client });
 const app = express();
 app.use(session({ store, secret: 'change me', resave: false, saveUninitialized: false, cookie: { sameSite: 'lax' } }));
-app.use(expressLogins({ url, prefix: 'shop:', store }));
+app.use(expressLogins({ url, prefix: 'shop:', store, user: (data) => data.user }));
 
 app.get('/', async (req, res) => {
-  res.send(req.session.userId ? devicesPage(req.session.userId, await req.logins.devices()) : loginPage());
+  res.send(req.session.user ? devicesPage(req.session.user, await req.logins.devices()) : loginPage());
 });
 
 app.post('/login', async (req, res) => {
-  req.session.userId = 'ann'; // A real application checks her password first.
+  req.session.user = 'ann'; // A real application checks her password first.
   await req.logins.start({ isAuthenticated: true });
   res.redirect('/');
 });

@@ -6,11 +6,13 @@ import { setTimeout } from 'node:timers/promises';
 import { io, type Socket } from 'socket.io-client';
 import { WebSocket } from 'ws';
 import { until } from '../../../../test-kit/src/waiting.ts';
-import type { App } from '../app.ts';
+import { type Account, type App, PASSWORD } from '../app.ts';
 import { Browser, type Reply } from '../browser.ts';
 import type { Case } from '../cases/index.ts';
+import { DevicesPage } from '../devices-page.ts';
 import type { Settings } from '../framework.ts';
 import type { Site } from '../site.ts';
+import { firstScreens } from './express-first-screens.ts';
 
 const TIMEOUT_MS = 60_000;
 const LOGINS_PER_ROUTE = 10;
@@ -42,7 +44,7 @@ function openSocketIo({ origin }: App, browser: Browser, transport: string): Pro
   });
 }
 
-/** Unlike `listening`, it sends no request, from which the package would learn the store. */
+/** Unlike `listening`, it sends no request. */
 async function untilPortIsOpen(app: App): Promise<void> {
   const isOpen = async (): Promise<boolean> => {
     const socket = connect(Number(app.instance.settings.PORT), '127.0.0.1');
@@ -177,7 +179,42 @@ async function lateSecondFactor(site: Site): Promise<void> {
   assert.deepEqual([await userAfter(other, 'code'), await userAfter(owner)], [name, null], 'the limit does not hold');
 }
 
+/** The page of devices, when the last authentication is too old. */
+async function confirmation(site: Site): Promise<void> {
+  const [app] = await site.pair();
+  const openAged = async (account: Account, route: string): Promise<DevicesPage> => {
+    const browser = new Browser();
+    for (const step of [`${route}/${account.name}`, 'age']) await app.call(browser, step, { password: PASSWORD });
+    const devices = await DevicesPage.open(app, browser);
+    await Promise.all([devices.page.waitForEvent('load'), devices.endOthers.click()]);
+    return devices;
+  };
+  {
+    await using devices = await openAged(await app.register('sso'), 'sso');
+    assert.equal(
+      new URL(devices.page.url()).pathname,
+      '/login/sso',
+      'a user without a password was not sent to her provider',
+    );
+  }
+  const ann = await app.register();
+  const phone = await app.addDevice(ann);
+  await using devices = await openAged(ann, 'login');
+  const enter = async (password: string): Promise<void> => {
+    await devices.page.getByLabel('Password').fill(password);
+    await Promise.all([devices.page.waitForEvent('load'), devices.page.getByRole('button').click()]);
+  };
+  await enter('mistyped');
+  assert.match(await devices.page.getByRole('alert').innerText(), /wrong/);
+  await enter(PASSWORD);
+  await site.assertIn(phone, ann, 'a device ended before the confirmation');
+  await devices.press(devices.endOthers);
+  await site.assertOut(phone, 'a confirmed password did not allow ending a device');
+}
+
 export const expressCases: Readonly<Record<string, Case>> = {
+  'first-screen': { run: firstScreens },
+  confirmation: { run: confirmation, isSlow: true, needs: 'chromium' },
   sockets: { run: sockets, isSlow: true },
   responses: { run: responses, isSlow: true, needs: 'tap' },
   'store-readers': { run: storeReaders },

@@ -21,15 +21,19 @@ export const removals: readonly Removal[] = [
   removal('rule-2', 'a new session ID for a new secret', [session, 'hasNewSecret && this.#req', 'false && this.#req']),
   removal('rule-2', 'emptying a refused session', [
     store,
-    'if (isUse) await remove(id);\n        return null;',
+    'await remove(id);\n      return null;',
     'return { ...data, userId: undefined };',
   ]),
   removal('rule-3', 'failing on an error', [
     records,
-    'this.#check(login, kind, address))',
-    'this.#check(login, kind, address).catch(() => 0))',
+    'chain.map(check)',
+    'chain.map((login) => check(login).catch(() => 0))',
   ]),
-  removal('rule-4', 'continuing a refused request', [store, 'return null;', "throw new Error('ended');"]),
+  removal('rule-4', 'continuing a refused request', [
+    store,
+    'await remove(id);\n      return null;',
+    "throw new Error('ended');",
+  ]),
   removal('rule-5', 'the log of refusals', [state, 'log(`Holdfast', 'String(`Holdfast']),
   removal('rule-6', 'a new secret', [session, 'await this.#records.renew(login)', 'login']),
   removal('rule-6', 'stopping if the record is gone', [
@@ -48,6 +52,13 @@ export const removals: readonly Removal[] = [
     "chain.length > 0 ? 'impersonation'",
     "false ? 'impersonation'",
   ]),
+  removal('impersonation-address', 'an address for the last record only', [
+    records,
+    'login === chain.at(-1) ?',
+    'true ?',
+  ]),
+  removal('refused-impersonation', 'ending the later records', [records, 'chain.indexOf(ended) + 1', 'chain.length']),
+  removal('abandoned-impersonation', 'emptying the session', [session, 'this.#state.chain.length > 1', 'false']),
   removal('rule-8', 'ignoring users outside the session', [
     session,
     'return userOf(this.#req.session',
@@ -59,8 +70,8 @@ export const removals: readonly Removal[] = [
   removal('two-applications', 'the prefix', [records, "'PREFIX', this.#prefix, ...kept", '...kept']),
   removal('rule-11', 'refusing old logins', [
     records,
-    'this.#check(login, kind, address))',
-    '!login.secret || this.#check(login, kind, address))',
+    'chain.map(check)',
+    'chain.map((login) => !login.secret || check(login))',
   ]),
   removal('transition', 'ending the transition at a logout', [
     records,
@@ -69,10 +80,10 @@ export const removals: readonly Removal[] = [
   ]),
   removal('transition', 'the refusal of a second run', [records, "if (await this.#send('GET', key))", 'if (false)']),
   removal('rule-12', 'the check in the store', [store, 'if (await guard.admits(', 'if (true || await guard.admits(']),
-  removal('sockets', 'the option store', ['src/middleware.ts', 'guardStore(store, guard);', ';']),
+  removal('sockets', 'the option store', ['src/middleware.ts', 'guardStore(options.store, guard);', ';']),
   removal('round-trips', "reusing the store's check", [store, 'checked.set(session, state);', ';']),
-  removal('store-readers', 'telling a reader from a request', [store, 'load(id, isForCookie(done))', 'load(id, true)']),
-  removal('rule-13', 'pending logins', [records, "kind === 'impersonation' ? [] :", 'true ? [] :']),
+  removal('store-readers', 'telling a reader from a request', [store, 'load(id, false)', 'load(id, true)']),
+  removal('rule-13', 'pending logins', [records, "if (kind !== 'impersonation')", 'if (false)']),
   removal('rule-13', 'ending a whole row', [records, 'groupOf(record) === groupOf(named)', 'record === named']),
   removal('machine', 'the mark', [session, 'this.#isMachine = true;', '']),
   removal('rule-14', "ending another user's login", [

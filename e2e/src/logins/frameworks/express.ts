@@ -1,5 +1,6 @@
 import { mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { PASSWORD } from '../app.ts';
 import type { Variant } from '../cases/index.ts';
 import type { Framework, Settings, Workspace } from '../framework.ts';
 import { inClone } from '../workspace.ts';
@@ -11,12 +12,19 @@ const libraries = ['connect-redis', 'express-session', 'ioredis', 'passport', 'p
 /** Only the cases of express-cases.ts load them. */
 const addOns = ['@trpc/server', 'compression', 'socket.io'];
 
-/** Bundles only this package, in place of `npm pack`, and links the libraries that the clone has installed. */
+/** Bundles and minifies only this package, in place of `npm pack`, and links the libraries that the clone has installed. */
 async function linkPackage({ shared, source, run }: Workspace, express: string, format: 'esm' | 'cjs'): Promise<void> {
   const folder = join(shared, 'node_modules/holdfast');
   for (const one of [folder, join(shared, 'node_modules/@trpc')]) await mkdir(one, { recursive: true });
   const file = `logins.${format === 'esm' ? 'mjs' : 'cjs'}`;
-  const flags = ['--bundle', '--platform=node', '--packages=external', '--tsconfig-raw={}', `--format=${format}`];
+  const flags = [
+    '--bundle',
+    '--minify',
+    '--platform=node',
+    '--packages=external',
+    '--tsconfig-raw={}',
+    `--format=${format}`,
+  ];
   await run(
     [inClone('node_modules/.bin/esbuild'), join(source, 'src/index.ts'), ...flags, `--outfile=${file}`],
     folder,
@@ -37,14 +45,24 @@ async function installPackage({ shared, origin, gitUrl, run }: Workspace): Promi
 /** The options that the manual's sample leaves out. */
 function optionsOf({ ADDRESSES, LIMIT, MAX_AGE_S, TENANT }: Settings): string {
   const limit = `${TENANT ? 'async () => ' : ''}${LIMIT || undefined}`;
-  const user = `({ passport, userId }) => (passport?.user ?? userId) && '${TENANT}:' + (passport?.user ?? userId)`;
-  return `limit: ${limit}, lifetime: ${MAX_AGE_S || undefined}, user: ${TENANT ? user : undefined}${ADDRESSES === '0' ? ', addresses: false' : ''}`;
+  return `limit: ${limit}, lifetime: ${MAX_AGE_S || undefined}${ADDRESSES === '0' ? ', addresses: false' : ''}`;
 }
+
+/** The test application's logins put the user where Passport does, or into `userId`. */
+function userOf({ TENANT }: Settings): string {
+  const id = '(session.passport?.user ?? session.userId)';
+  return TENANT ? `${id} && '${TENANT}:' + ${id}` : id;
+}
+
+/** What the manual's page of devices needs from the application. A user of single sign-on has no password. */
+const ACCOUNTS = `
+  export const hasPassword = (req) => !(req.user?.id ?? req.session.userId).startsWith('sso');
+  export const isPassword = (req, password) => hasPassword(req) && password === '${PASSWORD}';`;
 
 /** @param client the code that makes a client for the package, in place of the option `url` */
 function variant(express: string, format: 'esm' | 'cjs', client?: (url: URL) => string): Framework {
   const replacements = (settings: Settings) => {
-    const { SESSIONS_URL, LOGINS_URL, PREVIOUS } = settings;
+    const { SESSIONS_URL, LOGINS_URL } = settings;
     const { host, password } = new URL(SESSIONS_URL);
     const hasClient = client !== undefined && LOGINS_URL.startsWith('redis');
     return {
@@ -53,7 +71,8 @@ function variant(express: string, format: 'esm' | 'cjs', client?: (url: URL) => 
       'redis://127.0.0.1:6379': `redis://${host}`,
       "password: 'TOKEN'": `password: '${password}'`,
       './sessions.mjs': './recipe.mjs',
-      "prefix: 'shop:', store": `prefix: 'shop:', ${optionsOf(settings)}${PREVIOUS ? '' : ', store'}`,
+      "prefix: 'shop:'": `prefix: 'shop:', ${optionsOf(settings)}`,
+      '=> session.user,': `=> ${userOf(settings)},`,
     };
   };
   return {
@@ -66,12 +85,10 @@ function variant(express: string, format: 'esm' | 'cjs', client?: (url: URL) => 
       'devices.mjs': ['express-devices'],
     },
     replacements,
-    command: ({ settings }) => [
-      'env',
-      `NODE_ENV=${settings.PRODUCTION && 'production'}`,
-      process.execPath,
-      expressProgram,
-    ],
+    async command({ directory, settings }) {
+      await writeFile(join(directory, 'accounts.mjs'), ACCOUNTS);
+      return ['env', `NODE_ENV=${settings.PRODUCTION && 'production'}`, process.execPath, expressProgram];
+    },
     transition: (_, users) => [process.execPath, expressProgram, 'transition', ...users],
     cookies: { session: 'connect.sid' },
     requests: { outside: openWebSocket },

@@ -1,4 +1,5 @@
-import { explained, misconfigured } from './errors.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { explained, isNetworkFailure, misconfigured, unavailable } from './errors.ts';
 
 /** A standalone or cluster client of node-redis or ioredis. */
 export interface RedisClient {
@@ -8,27 +9,51 @@ export interface RedisClient {
 /** Sends one command, and resolves to its reply. */
 export type Send = (...words: string[]) => Promise<unknown>;
 
-/** Outlasts the proxy's timeout. Without it, a client could queue a command for as long as the proxy is down. */
-const TIMEOUT_MS = 10_000;
+/** Sends a command once. It must not send it after the signal has fired. */
+type Attempt = (words: string[], signal: AbortSignal) => Promise<unknown>;
 
-interface AnyClient {
-  readonly options?: { readonly keyPrefix?: string };
-  readonly call?: Send;
-  readonly sendCommand?: (...words: unknown[]) => Promise<unknown>;
+/** Outlasts the proxy's timeout. */
+const TIMEOUT_MS = 10_000;
+const READY_POLL_MS = 20;
+
+interface NodeRedis {
+  sendCommand(...words: unknown[]): Promise<unknown>;
 }
 
+interface IoRedis extends NodeRedis {
+  readonly options?: { readonly keyPrefix?: string };
+  readonly status: string;
+  call(...words: string[]): Promise<unknown>;
+  connect(): Promise<void>;
+}
+
+/** A client queues commands while it is disconnected. One that has timed out must not run later, when it could end newer logins. */
 export function sendThrough(redisClient: RedisClient): Send {
-  const client = redisClient as AnyClient;
-  const { call, sendCommand } = client ?? {};
-  if (typeof sendCommand !== 'function') throw misconfigured('the option client must be one of node-redis or ioredis.');
-  if (call !== undefined) {
-    // ioredis would add its prefix to the key of a DEL, but not to that of a SESSION.CREATE.
-    if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
-    return guarded((...words) => call.apply(client, words));
-  }
+  const client = redisClient as NodeRedis | IoRedis;
+  if (typeof client?.sendCommand !== 'function')
+    throw misconfigured('the option client must be one of node-redis or ioredis.');
+  return guarded('call' in client ? throughIoRedis(client) : throughNodeRedis(client));
+}
+
+function throughNodeRedis(client: NodeRedis): Attempt {
   const isCluster = 'getSlotMaster' in client || 'masters' in client;
-  if (isCluster) return guarded((...words) => sendCommand.call(client, words[1], false, words));
-  return guarded((...words) => sendCommand.call(client, words));
+  return (words, signal) => {
+    // node-redis 4 names the option `signal`.
+    const options = { abortSignal: signal, signal };
+    return isCluster ? client.sendCommand(words[1], false, words, options) : client.sendCommand(words, options);
+  };
+}
+
+/** ioredis cannot take a command back, so it gets one only when it is ready. */
+function throughIoRedis(client: IoRedis): Attempt {
+  // ioredis would add its prefix to the key of a GET, but not to that of a SESSION.CREATE.
+  if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
+  return async (words, signal) => {
+    // This is the state of a client with `lazyConnect`.
+    if (client.status === 'wait') await client.connect();
+    while (client.status !== 'ready' && client.status !== 'end') await sleep(READY_POLL_MS, undefined, { signal });
+    return client.call(...words);
+  };
 }
 
 export function sendTo(url: string): Send {
@@ -43,12 +68,13 @@ export function sendTo(url: string): Send {
 /** Connects at the first command, and again at the first one after a failure, so that each request learns why it cannot. */
 function connecting(url: string): Send {
   let connection: OwnConnection | undefined;
-  return (...words) => {
+  return guarded((words, signal) => {
     if (!connection?.isUsable) connection = new OwnConnection(url);
     const used = connection;
     // A connection that a firewall or a dead host has silenced reports no error, while a new one may work.
-    return withTimeout(used.send(words), () => used.close());
-  };
+    signal.addEventListener('abort', () => used.close());
+    return used.send(words);
+  });
 }
 
 interface OwnClient {
@@ -104,17 +130,19 @@ async function nodeRedis() {
   }
 }
 
-function guarded(send: Send): Send {
-  return (...words) => withTimeout(send(...words));
-}
-
-function withTimeout(reply: Promise<unknown>, onTimeout?: () => void): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    const fail = (error: unknown): void => reject(explained(error));
-    const timer = setTimeout(() => {
-      fail(new Error(`no reply within ${TIMEOUT_MS / 1_000} s`));
-      onTimeout?.();
-    }, TIMEOUT_MS);
-    reply.then(resolve, fail).then(() => clearTimeout(timer));
-  });
+/** Gives a command its timeout, and repeats it once if its connection fails. Each command on records may run twice. */
+function guarded(attempt: Attempt): Send {
+  return (...words) =>
+    new Promise((resolve, reject) => {
+      const timeout = new AbortController();
+      const timer = setTimeout(() => {
+        reject(unavailable(`no reply within ${TIMEOUT_MS / 1_000} s. Check the URL, the proxy and its nodes.`));
+        timeout.abort();
+      }, TIMEOUT_MS);
+      const send = async () => attempt(words, timeout.signal);
+      send()
+        .catch((error) => (isNetworkFailure(error) && !timeout.signal.aborted ? send() : Promise.reject(error)))
+        .then(resolve, (error) => reject(explained(error)))
+        .then(() => clearTimeout(timer));
+    });
 }

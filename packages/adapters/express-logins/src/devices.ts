@@ -24,19 +24,19 @@ export interface Device {
   readonly count: number;
 }
 
-/** A row of `SESSION.LIST`. A proxy of 0.10.0 reports no state and no addresses. */
+/** A row of `SESSION.LIST`. */
 export type Row = readonly [
   key: string,
   createdMs: number,
   usedMs: number,
   value: string | null,
   label: string | null,
-  state?: string | null,
-  addresses?: readonly string[],
+  state: string | null,
+  addresses: readonly string[],
 ];
 
 export function deviceOf(id: string, row: Row, isCurrent: boolean): Device {
-  const [, createdMs, usedMs, value, label, state, addresses = []] = row;
+  const [, createdMs, usedMs, value, label, state, addresses] = row;
   const { agent, address } = detailsOf(value);
   return {
     id,

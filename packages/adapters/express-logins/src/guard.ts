@@ -1,7 +1,7 @@
 import type { LoginsOptions } from './options.ts';
 import type { CheckKind, Login, Records } from './records.ts';
 import { SentAddresses } from './sent-addresses.ts';
-import { type Data, fieldOf, hasAnyState, logRefusal, type State, stateOf, userOf } from './session-state.ts';
+import { type Data, fieldOf, logRefusal, type State, stateOf, userOf } from './session-state.ts';
 
 /** What a guard must know about a request that is passing its middleware. */
 export interface RunningRequest {
@@ -30,8 +30,6 @@ export class Guard {
   /** Whether a stored session may be used. */
   async admits(id: string, data: Data, kind: CheckKind): Promise<boolean> {
     const stored = data[this.field];
-    // Applications can share a store. Only the option `store` says that a session without any state belongs to this one.
-    if (stored === undefined && (this.options.store === undefined || hasAnyState(data))) return true;
     const user = userOf(data, this.options);
     if (user === undefined) return true;
     const state = stateOf(stored, user);
@@ -43,6 +41,7 @@ export class Guard {
     // Passport saves a login before it is recorded, and the same request may reload it.
     if (kind === 'look' && state !== stored && [...this.running].some((one) => one.isLoggingIn(id))) return true;
     logRefusal(ended, this.options);
+    if (kind !== 'look') await this.records.endAfter(state.chain, ended);
     return false;
   }
 

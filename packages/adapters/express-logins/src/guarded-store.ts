@@ -6,12 +6,9 @@ import type { Data } from './session-state.ts';
 
 type Done<T> = (error: unknown, result?: T) => void;
 
-/** Outlasts the error page of a request whose check has failed. */
-const FAILURE_MEMORY_MS = 60_000;
-
 const guardsByStore = new WeakMap<SessionStore, Guard[]>();
 
-/** Does nothing the second time. */
+/** Several guards can share a store, whose methods are replaced once. */
 export function guardStore(store: SessionStore, guard: Guard): void {
   let guards = guardsByStore.get(store);
   if (guards === undefined) {
@@ -19,17 +16,17 @@ export function guardStore(store: SessionStore, guard: Guard): void {
     guardsByStore.set(store, guards);
     wrapMethods(store, guards);
   }
-  if (!guards.includes(guard)) guards.push(guard);
+  guards.push(guard);
 }
 
 /** How a request checks its own session. */
-export function checkKindOf(store: SessionStore | undefined): CheckKind {
+export function checkKindOf(store: SessionStore): CheckKind {
   return fixedTtlOf(store) === undefined ? 'use' : 'use, keeping the expiry';
 }
 
 /** With connect-redis's `disableTouch`, only a save moves a session's expiry. @returns that store's default TTL in seconds, if it has one */
-export function fixedTtlOf(store: SessionStore | undefined): number | undefined {
-  const { disableTouch, disableTTL, ttl = 0 } = (store ?? {}) as Record<string, unknown>;
+export function fixedTtlOf(store: SessionStore): number | undefined {
+  const { disableTouch, disableTTL, ttl = 0 } = store as unknown as Record<string, unknown>;
   return disableTouch && !disableTTL && typeof ttl === 'number' ? ttl : undefined;
 }
 
@@ -42,30 +39,42 @@ function isForCookie(done: Done<never> | undefined): boolean {
   return done !== undefined && String(done).includes('ENOENT');
 }
 
+/**
+ * With `unset: 'destroy'`, express-session destroys a session that it has failed to load, unless the request has lost its session ID.
+ * Only `createSession` gets the request, so a failure travels there in the session's place.
+ */
+class FailedLoad {
+  readonly error: unknown;
+
+  constructor(error: unknown) {
+    this.error = error;
+  }
+}
+
+/** ENOENT is how some stores say that there is no such session. */
+function asFailedLoad(error: unknown): FailedLoad {
+  if ((error as { code?: string }).code === 'ENOENT') throw error;
+  return new FailedLoad(error);
+}
+
 function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
   const { get, set, destroy, regenerate, createSession } = store;
   const read = (id: string) => promised<Data | null>((done) => get.call(store, id, done as never));
   const remove = (id: string) => promised<void>((done) => destroy.call(store, id, done));
   const kind = checkKindOf(store);
-  const failedIds = new Set<string>();
   let isRegenerating = false;
 
   async function load(id: string, isUse: boolean): Promise<Data | null | undefined> {
     const data = await read(id);
     if (!data) return data;
-    try {
-      for (const guard of guards) {
-        if (await guard.admits(id, data, isUse ? kind : 'look')) continue;
-        // Another reader may have the session of an application without the package, or of a login that is not recorded yet.
-        if (isUse) await remove(id);
-        return null;
-      }
-    } catch (error) {
-      if (!failedIds.has(id)) setTimeout(() => failedIds.delete(id), FAILURE_MEMORY_MS).unref();
-      failedIds.add(id);
-      throw error;
+    for (const guard of guards) {
+      if (await guard.admits(id, data, isUse ? kind : 'look')) continue;
+      // Another reader may have the session of an application without the package, or of a login that is not recorded yet.
+      if (!isUse) return null;
+      await Promise.all(guards.map((other) => other !== guard && other.endLogins(id, data)));
+      await remove(id);
+      return null;
     }
-    failedIds.delete(id);
     return data;
   }
 
@@ -75,8 +84,13 @@ function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
     if (data) await Promise.all(guards.map((guard) => guard.endLogins(id, data)));
   }
 
-  store.get = (id, done) => reported(load(id, isForCookie(done)), done as Done<unknown>);
+  store.get = (id, done) =>
+    reported<unknown>(isForCookie(done) ? load(id, true).catch(asFailedLoad) : load(id, false), done as Done<unknown>);
   store.createSession = (req, data) => {
+    if (data instanceof FailedLoad) {
+      Object.assign(req, { sessionID: undefined });
+      throw data.error;
+    }
     const session = createSession.call(store, req, data);
     for (const { checked } of guards) {
       const state = checked.get(data);
@@ -87,8 +101,6 @@ function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
   store.destroy = (id, done) => {
     // A change of the ID destroys the old session, but ends no login.
     if (isRegenerating) return destroy.call(store, id, done);
-    // With `unset: 'destroy'`, express-session takes a session that it has failed to load for one that was unset.
-    if (failedIds.has(id) && done?.name === 'ondestroy') return reported(Promise.resolve(), done);
     return reported(end(id), done);
   };
   store.regenerate = (req, done) => {

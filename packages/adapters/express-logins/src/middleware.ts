@@ -1,5 +1,4 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { SessionData } from 'express-session';
 import { type Send, sendThrough, sendTo } from './connection.ts';
 import type { Device } from './devices.ts';
 import { misconfigured } from './errors.ts';
@@ -10,13 +9,10 @@ import { checkOptions, checkPositive, type LoginsOptions, userIdOf } from './opt
 import { Records } from './records.ts';
 import type { EndOptions, RequestLogins } from './request-logins.ts';
 import { type Request, SessionLogins } from './session-logins.ts';
-import { defaultUser, hasAnyState } from './session-state.ts';
 import { standIn } from './stand-in.ts';
 
 type Next = (error?: unknown) => void;
 type UserId = string | number | bigint;
-
-const usualUserFields = ['user', 'user_id', 'userID', 'userid', 'uid', 'username', 'account', 'accountId'];
 
 /** The middleware, with the calls that need no request. */
 export interface Logins {
@@ -29,8 +25,8 @@ export interface Logins {
   endAll(user: UserId, options?: EndOptions): Promise<number>;
   /**
    * Admits these users' logins from before the package, for `lifetime` seconds. Run it once, before the package is deployed.
-   * Resolves to the number of users.
-   * @param options `tenant` names the tenant whose users these are, so that the transition can run once for each. It needs the option `user`.
+   * Resolves to the number of users, and fails if there is none.
+   * @param options `tenant` names the tenant whose users these are, so that the transition can run once for each.
    */
   beginTransition(
     users: Iterable<UserId> | AsyncIterable<UserId>,
@@ -44,12 +40,7 @@ export function expressLogins(options: LoginsOptions): Logins {
   checkOptions(options);
   const records = new Records(senderFor(options), options);
   const guard = new Guard(records, options);
-  const { store, log = console.warn } = options;
-  if (store !== undefined) guardStore(store, guard);
-  else
-    log(
-      "Holdfast logins: pass the sessions' store as the option store, or a new process can admit an ended login to a socket.",
-    );
+  guardStore(options.store, guard);
   const calls: Pick<Logins, keyof Logins> = {
     of(req) {
       const logins = loginsOf(req, guard);
@@ -61,7 +52,8 @@ export function expressLogins(options: LoginsOptions): Logins {
     async beginTransition(users, lifetime, { tenant } = {}) {
       checkPositive("the transition's lifetime", lifetime);
       if (typeof users === 'string') throw misconfigured('the transition needs a list of IDs.');
-      if (tenant !== undefined) checkTenant(tenant, options);
+      if (tenant !== undefined && (typeof tenant !== 'string' || tenant === ''))
+        throw misconfigured("the tenant's name must be text.");
       return records.beginTransition(users, lifetime * 1_000, tenant);
     },
   };
@@ -69,15 +61,16 @@ export function expressLogins(options: LoginsOptions): Logins {
 }
 
 function middlewareOf(guard: Guard): (req: Request, res: ServerResponse, next: Next) => void {
-  const { log = console.warn } = guard.options;
-  let hasWarned = false;
+  const { store, log = console.warn } = guard.options;
   return (req, res, next) => {
     // A router may be passed twice, which must not cost a second check.
     if (loginsOf(req, guard) !== undefined) return next();
     if (req.sessionStore === undefined) forbidSession(req);
-    else {
-      guardStore(req.sessionStore, guard);
-      if (!hasWarned) hasWarned = warnsOfMissedUser(req, guard.options);
+    else if (req.sessionStore !== store) {
+      req.session = req.sessionID = undefined;
+      return next(
+        misconfigured('express-session uses another store than the option store. Give both the same object.'),
+      );
     }
     const logins = new SessionLogins(req, res, guard);
     req.logins = logins;
@@ -95,12 +88,6 @@ function middlewareOf(guard: Guard): (req: Request, res: ServerResponse, next: N
 
 function loginsOf({ logins }: Request, guard: Guard): SessionLogins | undefined {
   return logins instanceof SessionLogins ? logins.of(guard) : undefined;
-}
-
-function checkTenant(tenant: string, { user }: LoginsOptions): void {
-  if (typeof tenant !== 'string' || tenant === '') throw misconfigured("the tenant's name must be text.");
-  if (user === undefined)
-    throw misconfigured("a tenant's transition needs the option user, which must return IDs such as 'tenant:42'.");
 }
 
 function senderFor({ url = '', client, log = console.warn }: LoginsOptions): Send {
@@ -124,15 +111,4 @@ function forbidSession(req: Request): void {
   };
   set(req.session);
   Object.defineProperty(req, 'session', { configurable: true, set });
-}
-
-/** An application whose logins the option `user` misses would have no protection, and no sign of that. */
-function warnsOfMissedUser({ session }: Request, { user = defaultUser, log = console.warn }: LoginsOptions): boolean {
-  // Another guard may have recorded the session's user.
-  if (!session || hasAnyState(session)) return false;
-  const data = session as unknown as SessionData;
-  const field = defaultUser(data) ? 'passport.user or userId' : usualUserFields.find((name) => session[name]);
-  if (field === undefined || (user(data) ?? undefined) !== undefined) return false;
-  log(`Holdfast logins: a session has the field ${field}, but no user that the package finds. Check the option user.`);
-  return true;
 }

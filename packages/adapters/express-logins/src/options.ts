@@ -14,14 +14,14 @@ export interface LoginsOptions {
   readonly prefix: string;
   /**
    * The store that express-session uses. The package replaces some of its methods, so that sockets and other readers get no session whose
-   * login has ended. Without this option, that begins only at the process's first request.
+   * login has ended.
    */
-  readonly store?: SessionStore | undefined;
+  readonly store: SessionStore;
   /**
-   * Finds the lasting ID of a session's user, which is text or an integer, such as `tenant:42`.
-   * Default: `session.passport?.user ?? session.userId`.
+   * Finds the lasting ID of a session's user, which is text or an integer, such as `tenant:42`. It returns undefined for a session without
+   * a user. With Passport, it is `(session) => session.passport?.user`.
    */
-  readonly user?: ((session: SessionData) => unknown) | undefined;
+  readonly user: (session: SessionData) => unknown;
   /**
    * How many devices a user may have, or a function that finds that number at a login. A further device ends the least recently used one.
    */
@@ -59,8 +59,12 @@ export function checkOptions(options: LoginsOptions): void {
     throw misconfigured("the option prefix is required. Use your application's name, as in 'shop:'.");
   if ((options.url === undefined) === (options.client === undefined))
     throw misconfigured('give either the option url or the option client.');
-  if (options.store !== undefined && typeof options.store?.createSession !== 'function')
-    throw misconfigured('the option store must be the store that you give to express-session.');
+  if (typeof options.store?.createSession !== 'function')
+    throw misconfigured('the option store is required, and must be the store that you give to express-session.');
+  if (typeof options.user !== 'function')
+    throw misconfigured(
+      "the option user is required, and must be a function that finds the user's ID where your login puts it, such as (session) => session.userId, or with Passport, (session) => session.passport?.user.",
+    );
   if (typeof (options.addresses ?? true) !== 'boolean')
     throw misconfigured('the option addresses must be true or false.');
   const { limit, lifetime, ttl } = options;
@@ -71,7 +75,7 @@ export function checkOptions(options: LoginsOptions): void {
   })) {
     if (value !== undefined) checkPositive(`the option ${name}`, value);
   }
-  for (const name of ['user', 'onRegenerate', 'log'] as const) {
+  for (const name of ['onRegenerate', 'log'] as const) {
     if (options[name] !== undefined && typeof options[name] !== 'function')
       throw misconfigured(`the option ${name} must be a function.`);
   }
@@ -93,6 +97,6 @@ export function userIdOf(given: unknown): string {
   const id: unknown = (given as { toJSON?: () => unknown } | undefined)?.toJSON?.() ?? given;
   if ((typeof id === 'string' && id !== '') || typeof id === 'bigint' || Number.isSafeInteger(id)) return String(id);
   throw misconfigured(
-    "a user's ID must be text or an integer. If the session has an object, set the option user, as in (session) => session.passport?.user?.id.",
+    "a user's ID must be text or an integer. If the session has an object, make the option user return its ID, as in (session) => session.user?.id.",
   );
 }

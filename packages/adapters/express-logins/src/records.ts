@@ -2,7 +2,7 @@
 import { hash, randomBytes } from 'node:crypto';
 import type { Send } from './connection.ts';
 import { type Device, deviceOf, folded, groupOf, type Row } from './devices.ts';
-import { isTooNew, misconfigured } from './errors.ts';
+import { misconfigured } from './errors.ts';
 import { type LoginsOptions, userIdOf } from './options.ts';
 
 /** What a session must keep to find its record. A login from before the package has no secret. */
@@ -30,8 +30,6 @@ const HEADER_LENGTH_MAX = 256;
 /** A check skips its write until the expiry would move by 1%. */
 const TTL_MARGIN = 1.02;
 const TRANSITION_BATCH = 100;
-/** For this long after a proxy has rejected a check or an ending, these have the form of 0.10.0, so that a page still costs one command. */
-const OLD_PROXY_MS = 60_000;
 
 const newSecret = (): string => randomBytes(24).toString('base64url');
 const withMargin = (ttlMs: number): string => `${Math.ceil(ttlMs * TTL_MARGIN)}`;
@@ -51,7 +49,6 @@ export class Records {
   readonly #send: Send;
   readonly #options: LoginsOptions;
   readonly #prefix: string;
-  #isOldProxyUntilMs = 0;
 
   constructor(send: Send, options: LoginsOptions) {
     this.#send = send;
@@ -73,8 +70,9 @@ export class Records {
     if (lifetime !== undefined) words.push('LIFETIME', `${lifetime * 1_000}`);
     if (limit !== undefined) words.push('LIMIT', `${limit}`, 'PREFIX', `${this.#prefix}d`);
     words.push('AGENT', details.agent);
-    const state = kind === 'impersonation' ? [] : [kind === 'machine' ? 'MACHINE' : 'PENDING'];
-    await this.#sendEither([...words, ...(address ? ['ADDRESS', address] : []), ...state], words);
+    if (address) words.push('ADDRESS', address);
+    if (kind !== 'impersonation') words.push(kind === 'machine' ? 'MACHINE' : 'PENDING');
+    await this.#send(...words);
     return login;
   }
 
@@ -84,15 +82,23 @@ export class Records {
   }
 
   /** Records the address of a request that the store has admitted. A failure loses only the address. */
-  async noteAddress(chain: readonly Login[], address: string): Promise<void> {
-    if (Date.now() < this.#isOldProxyUntilMs) return;
-    await this.firstEnded(chain, 'use, keeping the expiry', address).catch(() => {});
+  async noteAddress(login: Login, address: string): Promise<void> {
+    await this.#check(login, 'use, keeping the expiry', address).catch(() => {});
   }
 
-  /** Resolves to undefined if all records exist. */
+  /**
+   * Resolves to undefined if all records exist. Only the last one gets the address, because what looks like an impersonation may be
+   * somebody else's login on the same browser.
+   */
   async firstEnded(chain: readonly Login[], kind: CheckKind, address = ''): Promise<Login | undefined> {
-    const replies = await Promise.all(chain.map((login) => this.#check(login, kind, address)));
+    const check = (login: Login) => this.#check(login, kind, login === chain.at(-1) ? address : '');
+    const replies = await Promise.all(chain.map(check));
     return chain.find((_, at) => Number(replies[at]) === 0);
+  }
+
+  /** Ends the impersonations that depended on an ended login, which would otherwise stay in their targets' lists. */
+  async endAfter(chain: readonly Login[], ended: Login): Promise<void> {
+    await Promise.all(chain.slice(chain.indexOf(ended) + 1).map((login) => this.delete(login, 'impersonation-end')));
   }
 
   /** Replaces the TTLs of the records. A transition record keeps its own. */
@@ -132,8 +138,7 @@ export class Records {
     if (id === idOf({ user })) return hadTransition;
     const records = await this.#recordsOf(user, current);
     const named = records.find((record) => record.id === id);
-    if (!named?.isPending && !named?.isMachine)
-      return (await this.#endMany([user, 'PREFIX', this.#prefix + id], 'other-device')) > 0;
+    if (named === undefined) return false;
     const row = records.filter((record) => groupOf(record) === groupOf(named));
     // A cluster client cannot delete the keys of several hash slots in one command.
     await Promise.all(row.map((record) => this.#end(this.#prefix + record.id, 'other-device')));
@@ -142,7 +147,8 @@ export class Records {
 
   async endAll(user: string, reason: string, except?: Login): Promise<number> {
     const kept = except === undefined ? [] : ['EXCEPT', this.#keyOf(except)];
-    return this.#endMany([user, 'PREFIX', this.#prefix, ...kept], reason);
+    // A reason of another type must not fail the ending.
+    return Number(await this.#send('SESSION.DELUSER', user, 'PREFIX', this.#prefix, ...kept, 'REASON', String(reason)));
   }
 
   async beginTransition(
@@ -165,8 +171,9 @@ export class Records {
       if (batch.push(userIdOf(user)) === TRANSITION_BATCH) await Promise.all(batch.splice(0).map(create));
     }
     await Promise.all(batch.map(create));
-    // An empty list is probably a mistake, which must not use up the only run.
-    if (count > 0) await this.#send('SET', marker, new Date().toISOString());
+    if (count === 0)
+      throw misconfigured('the transition got no user, and has done nothing. Pass the IDs of all accounts.');
+    await this.#send('SET', marker, new Date().toISOString());
     return count;
   }
 
@@ -174,44 +181,18 @@ export class Records {
     if (kind === 'look') return this.#send('EXISTS', this.#keyOf(login));
     const words = ['SESSION.CHECK', this.#keyOf(login), login.user];
     const options = [...(address && login.secret ? ['ADDRESS', address] : []), ...(kind === 'use' ? [] : ['KEEPTTL'])];
-    return this.#sendRemembering([...words, ...options], words);
+    return this.#send(...words, ...options);
   }
 
   async #recordsOf(user: string, current: Login | undefined): Promise<Device[]> {
-    const words = ['SESSION.LIST', user, 'PREFIX', this.#prefix, 'WITHVALUES'];
-    const rows = (await this.#sendEither([...words, 'WITHSTATE', 'WITHADDRESSES'], words)) as Row[];
+    const words = ['SESSION.LIST', user, 'PREFIX', this.#prefix, 'WITHVALUES', 'WITHSTATE', 'WITHADDRESSES'];
+    const rows = (await this.#send(...words)) as Row[];
     const currentKey = current && this.#keyOf(current);
     return rows.map((row) => deviceOf(row[0].slice(this.#prefix.length), row, row[0] === currentKey));
   }
 
-  /** A proxy of 0.10.0 rejects the newer form, and has then done nothing, so the command is repeated in the older one. */
-  async #sendEither(newer: readonly string[], older: readonly string[], onRejected?: () => void): Promise<unknown> {
-    try {
-      return await this.#send(...newer);
-    } catch (error) {
-      if (!isTooNew(error as Error) || newer.length === older.length) throw error;
-      onRejected?.();
-      return this.#send(...older);
-    }
-  }
-
-  /** Like `#sendEither`, for the frequent commands. */
-  #sendRemembering(newer: readonly string[], older: readonly string[]): Promise<unknown> {
-    if (Date.now() < this.#isOldProxyUntilMs) return this.#send(...older);
-    return this.#sendEither(newer, older, () => {
-      this.#isOldProxyUntilMs = Date.now() + OLD_PROXY_MS;
-    });
-  }
-
   async #end(key: string, reason: string): Promise<boolean> {
-    return Number(await this.#sendRemembering(['SESSION.END', key, 'REASON', reason], ['DEL', key])) > 0;
-  }
-
-  /** @param selection the arguments of SESSION.DELUSER */
-  async #endMany(selection: readonly string[], reason: string): Promise<number> {
-    const words = ['SESSION.DELUSER', ...selection];
-    // A reason of another type must not fail the ending.
-    return Number(await this.#sendRemembering([...words, 'REASON', String(reason)], words));
+    return Number(await this.#send('SESSION.END', key, 'REASON', reason)) > 0;
   }
 
   #endTransition(user: string, reason: string): Promise<boolean> {

@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Session, SessionData } from 'express-session';
+import { emptyAfterLogin, emptyAfterLogout, type Snapshot, snapshotOf } from './abandoned-session.ts';
 import type { Device } from './devices.ts';
 import { LoginsError, misconfigured } from './errors.ts';
 import type { Guard, RunningRequest } from './guard.ts';
@@ -42,6 +43,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   /** Those of the guard that the request has passed before this one. */
   readonly #earlier: SessionLogins | undefined;
   #state = anonymous;
+  /** The session as the request found it, if that was during an impersonation. */
+  #impersonated: Snapshot | undefined;
   #rememberMs = 0;
   #isMachine = false;
   /** A refusal has replaced the session with an empty one. */
@@ -85,6 +88,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
       const checked = this.#guard.checked.get(session);
       if (checked?.chain.at(-1)?.user === user) this.#adopt(checked);
       else await this.#admit(stateOf(session[this.#field], user));
+      if (this.#state.chain.length > 1) this.#impersonated = snapshotOf(session);
     });
   }
 
@@ -109,7 +113,9 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     this.#isRefused = false;
     if (await this.#orDetach(async () => this.#user() !== undefined)) return this.start();
     delete this.#req.session?.[this.#field];
+    if (this.#req.session && this.#impersonated) emptyAfterLogout(this.#req.session, this.#impersonated);
     await this.#logOutFrom(0, 'logout');
+    await this.#settleOthers();
   }
 
   /** Records a logout whose response was closed before its end, as an event stream's is. */
@@ -128,10 +134,15 @@ export class SessionLogins implements RequestLogins, RunningRequest {
         );
       if (this.#hasEnded) throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
       // With this user's credentials, a login over another user's is no impersonation.
-      if (isAuthenticated && this.#state.chain[0]?.user !== user) await this.#logOutFrom(0, 'replaced');
+      const isReplacing = isAuthenticated && this.#state.chain[0]?.user !== user;
+      if (isReplacing) await this.#logOutFrom(0, 'replaced');
       const position = this.#state.chain.findIndex((login) => login.user === user);
       if (position === -1) await this.#addLogin(user);
       else await this.#repeatLogin(position, isAuthenticated);
+      if (!isReplacing || this.#impersonated === undefined) return;
+      emptyAfterLogin(this.#session(), this.#impersonated, this.#options);
+      await this.#settleOthers();
+      await this.#call('save');
     });
   }
 
@@ -154,7 +165,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
       const login = secret === undefined ? { user } : { user, secret };
       const isLive = (await this.#records.firstEnded([login], 'use', this.#address())) === undefined;
       if (isLive) await this.#store({ chain: [login], ttlMs, authenticatedMs: 0 }, true);
-      else await this.#refuse(login);
+      else await this.#refuse([login], login);
       return isLive;
     });
   }
@@ -189,18 +200,27 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     return this.#records.endAll(login.user, reason, renewed);
   }
 
+  /** Emptying an impersonation's session has also logged the request's other guards out. */
+  async #settleOthers(): Promise<void> {
+    if (this.#impersonated === undefined) return;
+    this.#impersonated = undefined;
+    for (let one = this.#req.logins; one instanceof SessionLogins; one = one.#earlier) {
+      if (one.#user() === undefined) await one.#logOutFrom(0, 'logout');
+    }
+  }
+
   /** Takes over the state that the store has checked. The page does not wait for its address to be recorded. */
   #adopt(state: State): void {
     this.#state = state;
     const [login, address] = [state.chain.at(-1), this.#address()];
     if (login?.secret !== undefined && address !== '' && this.#guard.sentAddresses.claim(login, address))
-      void this.#records.noteAddress(state.chain, address);
+      void this.#records.noteAddress(login, address);
   }
 
   async #admit(state: State): Promise<void> {
-    const ended = await this.#records.firstEnded(state.chain, checkKindOf(this.#req.sessionStore), this.#address());
+    const ended = await this.#records.firstEnded(state.chain, checkKindOf(this.#options.store), this.#address());
     if (ended === undefined) this.#state = state;
-    else await this.#refuse(ended);
+    else await this.#refuse(state.chain, ended);
   }
 
   /** A fresh login, or an impersonation if the request has a login. */
@@ -246,7 +266,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   async #failAsEnded(login: Login): Promise<never> {
     this.#hasEnded = true;
-    await this.#refuse(login);
+    await this.#refuse(this.#state.chain, login);
     throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
   }
 
@@ -272,8 +292,9 @@ export class SessionLogins implements RequestLogins, RunningRequest {
       writeRemembered(this.#res, this.#options.prefix, { secret, ttlMs }, this.#session().cookie);
   }
 
-  async #refuse(login: Login): Promise<void> {
-    logRefusal(login, this.#options);
+  async #refuse(chain: readonly Login[], ended: Login): Promise<void> {
+    logRefusal(ended, this.#options);
+    await this.#records.endAfter(chain, ended);
     await this.#clear();
     this.#isRefused = true;
   }
@@ -298,6 +319,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   #forget(): void {
     this.#state = anonymous;
+    this.#impersonated = undefined;
     Reflect.deleteProperty(this.#req, this.#req._userProperty ?? 'user');
   }
 
@@ -336,7 +358,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   }
 
   #ttlMs(): number {
-    const ttlS = Math.max(this.#options.ttl ?? TTL_S, fixedTtlOf(this.#req.sessionStore) ?? 0);
+    const ttlS = Math.max(this.#options.ttl ?? TTL_S, fixedTtlOf(this.#options.store) ?? 0);
     return Math.max(this.#session().cookie.originalMaxAge || ttlS * 1_000, this.#rememberMs, 1);
   }
 

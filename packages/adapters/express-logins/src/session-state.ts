@@ -22,18 +22,8 @@ export function fieldOf({ prefix }: LoginsOptions): string {
   return FIELD_PREFIX + prefix;
 }
 
-/** Whether any guard or application has recorded a login in the session. */
-export function hasAnyState(session: object): boolean {
-  return Object.keys(session).some((name) => name.startsWith(FIELD_PREFIX));
-}
-
-export function defaultUser(session: SessionData): unknown {
-  const { passport, userId } = session as { passport?: { user?: unknown }; userId?: unknown };
-  return passport?.user ?? userId;
-}
-
 /** @throws if the session has a user whose ID is invalid */
-export function userOf(session: object | undefined, { user = defaultUser }: LoginsOptions): string | undefined {
+export function userOf(session: object | undefined, { user }: LoginsOptions): string | undefined {
   const id = session && user(session as SessionData);
   return id === undefined || id === null || id === false || id === '' ? undefined : userIdOf(id);
 }

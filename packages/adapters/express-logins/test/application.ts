@@ -5,7 +5,14 @@ import session, { type SessionOptions } from 'express-session';
 import { Browser } from '../../../../test-kit/src/stores/browser.ts';
 import { useServers } from '../../../../test-kit/src/stores/servers.ts';
 
-export const memory = { url: 'memory://', prefix: 'shop:', log: () => {} };
+/** The options of an application with the stand-in. `useApplications` gives each test a new store. */
+export const memory = {
+  url: 'memory://',
+  prefix: 'shop:',
+  store: new session.MemoryStore(),
+  user: (data: object): unknown => Reflect.get(data, 'userId'),
+  log: () => {},
+};
 export const fields = (req: Request) => req.session as unknown as Record<string, unknown>;
 
 const routes: Record<string, (req: Request, word: string, res: Response) => unknown> = {
@@ -52,12 +59,15 @@ const routes: Record<string, (req: Request, word: string, res: Response) => unkn
   },
 };
 
-export const sessions = (store = new session.MemoryStore(), options: Partial<SessionOptions> = {}): RequestHandler =>
+export const sessions = (store = memory.store, options: Partial<SessionOptions> = {}): RequestHandler =>
   session({ store, secret: 'test', resave: false, saveUninitialized: false, ...options });
 
 export function useApplications() {
   const listen = useServers();
   const errors: string[] = [];
+  beforeEach(() => {
+    memory.store = new session.MemoryStore();
+  });
 
   /** Resolves to a function that opens a browser, which resolves each request to its body, or to the status of an error. */
   async function serve(...middleware: RequestHandler[]) {

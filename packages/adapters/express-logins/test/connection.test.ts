@@ -2,10 +2,13 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { mock } from 'node:test';
-import { sendTo } from '../src/connection.ts';
+import { Redis } from 'ioredis';
+import { createClient } from 'redis';
+import { freePort } from '../../../../test-kit/src/free-port.ts';
+import { sendThrough, sendTo } from '../src/connection.ts';
 
 /** Replies 1 to every command, unless `isIgnored`. It then emits `silence`, and never replies on that connection again. */
-async function startServer(isIgnored: (text: string, position: number) => boolean) {
+async function startServer(isIgnored: (text: string, position: number) => boolean, port = 0) {
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     const position = sockets.push(socket);
@@ -15,7 +18,7 @@ async function startServer(isIgnored: (text: string, position: number) => boolea
       server.emit('silence');
     });
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(port, '127.0.0.1'), 'listening');
   const close = (): void => {
     for (const socket of sockets) socket.destroy();
     server.close();
@@ -25,7 +28,6 @@ async function startServer(isIgnored: (text: string, position: number) => boolea
 }
 
 describe("the package's own connection", () => {
-  before(() => import('redis'));
   afterEach(() => mock.timers.reset());
 
   for (const [when, pattern] of Object.entries({ 'while it connects': /./, later: /EXISTS/ })) {
@@ -43,6 +45,17 @@ describe("the package's own connection", () => {
     });
   }
 
+  it('repeats a command once if its connection closes', async () => {
+    using started = await startServer((text, position) => position !== 2 && text.includes('EXISTS'));
+    const { server, sockets, send } = started;
+    server.on('silence', () => sockets.at(-1)?.destroy());
+    assert.equal(await send('EXISTS', 'key'), 1);
+    sockets[1]?.destroy();
+    await once(sockets[1] as Socket, 'close');
+    await assert.rejects(send('EXISTS', 'key'), /cannot reach/);
+    assert.ok(sockets.length <= 4, `${sockets.length} connections`);
+  });
+
   for (const slow of ['SESSION.LIST', 'SESSION.DELUSER']) {
     it(`lets a check pass a slow ${slow}`, async () => {
       using started = await startServer((text) => text.includes(slow));
@@ -51,4 +64,49 @@ describe("the package's own connection", () => {
       assert.equal(await started.send('SESSION.CHECK', 'key', 'bob'), 1);
     });
   }
+});
+
+describe("an application's client", () => {
+  afterEach(() => mock.timers.reset());
+  const clients = {
+    'node-redis': (port: number) => {
+      const client = createClient({ socket: { port, host: '127.0.0.1', reconnectStrategy: 10 }, RESP: 2 });
+      client
+        .on('error', () => {})
+        .connect()
+        .catch(() => {});
+      return { client, [Symbol.dispose]: () => client.destroy() };
+    },
+    ioredis: (port: number) => {
+      const options = { retryStrategy: () => 10, maxRetriesPerRequest: null, enableReadyCheck: false };
+      const client = new Redis(port, '127.0.0.1', options).on('error', () => {});
+      return { client, [Symbol.dispose]: () => client.disconnect() };
+    },
+  };
+
+  for (const [name, open] of Object.entries(clients)) {
+    it(`of ${name} never sends a command that has failed in an outage, and sends one that still waits`, async () => {
+      const port = await freePort();
+      using opened = open(port);
+      const send = sendThrough(opened.client);
+      mock.timers.enable({ apis: ['setTimeout'] });
+      const failure = assert.rejects(send('SESSION.DELUSER', 'ann'), /no reply within 10 s/);
+      mock.timers.tick(10_000);
+      mock.timers.reset();
+      await failure;
+      const waiting = send('EXISTS', 'key');
+      let received = '';
+      using _ = await startServer((text) => {
+        received += text;
+        return false;
+      }, port);
+      assert.equal(await waiting, 1);
+      assert.doesNotMatch(received, /DELUSER/);
+    });
+  }
+
+  it('is not blamed on the network for a fault of its own', async () => {
+    const send = sendThrough({ sendCommand: () => Promise.reject(new TypeError('odd argument')) });
+    await assert.rejects(send('EXISTS', 'key'), /the Redis client failed: odd argument/);
+  });
 });

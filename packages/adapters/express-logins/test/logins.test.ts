@@ -14,11 +14,16 @@ describe('expressLogins', () => {
       [{ prefix: 'shop:', url: undefined }, /either the option url or/],
       [{ ...memory, limt: 2 }, /no option limt/],
       [{ ...memory, limit: '2' }, /limit must be a positive integer/],
-      [{ ...memory, store: {} }, /store must be the store/],
-      [{ ...memory, user: 'id' }, /user must be a function/],
+      [{ ...memory, store: {} }, /must be the store/],
+      [{ ...memory, store: undefined }, /store is required/],
+      [{ ...memory, user: 'id' }, /must be a function/],
+      [{ ...memory, user: undefined }, /user is required/],
       [{ ...memory, url: 'http://:hush@127.0.0.1' }, /^(?!.*hush).*URL must look like/],
-      [{ prefix: 'shop:', client: {} }, /node-redis or ioredis/],
-      [{ prefix: 'shop:', client: { sendCommand() {}, call() {}, options: { keyPrefix: 'a' } } }, /no keyPrefix/],
+      [{ ...memory, url: undefined, client: {} }, /node-redis or ioredis/],
+      [
+        { ...memory, url: undefined, client: { sendCommand() {}, call() {}, options: { keyPrefix: 'a' } } },
+        /no keyPrefix/,
+      ],
     ];
     for (const [options, message] of wrong) assert.throws(() => expressLogins(options as LoginsOptions), message);
   });
@@ -78,8 +83,14 @@ describe('expressLogins', () => {
     assert.match(errors.at(-1) ?? '', /result of the option limit/);
   });
 
-  it("refuses a tenant's transition without the option user", async () => {
-    await assert.rejects(expressLogins(memory).beginTransition([1], 60, { tenant: 'north' }), /needs the option user/);
+  it('fails a transition without any user', async () => {
+    await assert.rejects(expressLogins(memory).beginTransition([], 60), /got no user/);
+  });
+
+  it('refuses requests whose sessions are in another store, where it could not check sockets', async () => {
+    const browser = (await serve(sessions(new session.MemoryStore()), expressLogins(memory)))();
+    assert.equal(await browser('login/ann'), 500);
+    assert.match(errors.at(-1) ?? '', /another store/);
   });
 
   it("reports each change that it makes to a session's ID", async () => {
@@ -124,7 +135,7 @@ describe('expressLogins', () => {
   });
 
   it("ties a login from the application's own token to the record that issued it", async () => {
-    const [logins, store] = [expressLogins(memory), new session.MemoryStore()];
+    const [logins, store] = [expressLogins(memory), memory.store];
     const browser = (await serve(sessions(store), logins))();
     const resume = (user: string) => {
       store.clear();
@@ -184,7 +195,7 @@ describe('expressLogins', () => {
   }
 
   it("keeps what a streaming handler stores while the package changes the session's ID", async () => {
-    const store = new session.MemoryStore();
+    const { store } = memory;
     const { destroy } = store;
     const stream: RequestHandler = (req, res, next) => {
       if (req.path !== '/events') return void (req.path === '/cart' ? res.json(fields(req).cart ?? null) : next());
@@ -207,34 +218,39 @@ describe('expressLogins', () => {
       res.json('welcome');
       next('router');
     };
-    const slowStore = new session.MemoryStore();
+    const slowStore = memory.store;
     const { set } = slowStore;
     slowStore.set = (...words) => void setTimeout(() => set.apply(slowStore, words), 20);
     const browser = (await serve(sessions(slowStore), expressLogins(memory), early))();
     assert.deepEqual([await browser('early'), await browser('kinds')], ['welcome', ['device']]);
   });
 
-  it('warns once of a user whom it cannot find in the session', async () => {
-    const warnings: string[] = [];
-    const logins = expressLogins({ ...memory, log: (message) => warnings.push(message) });
-    const hidden: RequestHandler = (req, _res, next) =>
-      void (Object.assign(req.session, { user: { id: 1 } }) && next());
-    const browser = (await serve(sessions(), hidden, logins))();
-    for (const _ of ['first', 'second']) await browser('user');
-    assert.equal(warnings.filter((message) => /session has the field user, but/.test(message)).length, 1);
-  });
+  describe('when an impersonation ends without a return', () => {
+    const user = (data: object) =>
+      Reflect.get(data, 'userId') && `${Reflect.get(data, 'tenant')}:${Reflect.get(data, 'userId')}`;
+    const writes: Record<string, object> = {
+      '/login/admin': { tenant: 'north' },
+      '/login/ann': { wayBack: 'admin', staffId: 'sue', flash: ['hello'], name: 'Ann' },
+      '/password/bob': { name: 'Bob' },
+      '/logout': { message: 'goodbye' },
+    };
+    const write: RequestHandler = (req, res, next) => {
+      const { cookie: _, 'holdfast:shop:': _state, ...own } = Object.assign(fields(req), writes[req.path]);
+      if (req.path === '/fields') res.json(own);
+      else next();
+    };
+    const remaining = {
+      logout: { flash: ['hello'], message: 'goodbye' },
+      'password/bob': { flash: ['hello'], name: 'Bob', tenant: 'north', userId: 'bob' },
+    };
 
-  it('warns if the option user misses a login, unless another guard has recorded it', async () => {
-    const warnings: string[] = [];
-    const wrong = () =>
-      expressLogins({ ...memory, prefix: 'admin:', user: () => undefined, log: (message) => warnings.push(message) });
-    for (const [guards, count] of [
-      [[expressLogins(memory), wrong()], 0],
-      [[wrong()], 1],
-    ] as const) {
-      const browser = (await serve(sessions(), ...guards))();
-      for (const route of ['login/ann', 'user', 'user']) await browser(route);
-      assert.equal(warnings.filter((message) => /Check the option user/.test(message)).length, count);
+    for (const [route, expected] of Object.entries(remaining)) {
+      it(`keeps only the flash and what ${route} needs, and ends the other guard's login`, async () => {
+        const staff = expressLogins({ ...memory, prefix: 'staff:', user: (data) => Reflect.get(data, 'staffId') });
+        const browser = (await serve(sessions(), staff, expressLogins({ ...memory, user }), write))();
+        for (const step of ['login/admin', 'login/ann', route]) await browser(step);
+        assert.deepEqual([await browser('fields'), await staff.devicesOf('sue')], [expected, []]);
+      });
     }
   });
 

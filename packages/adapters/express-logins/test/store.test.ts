@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createRequire } from 'node:module';
 import { promisify } from 'node:util';
+import { compileFunction } from 'node:vm';
+import { transform } from 'esbuild';
 import type { RequestHandler } from 'express';
 import session from 'express-session';
 import { expressLogins } from '../src/index.ts';
@@ -16,19 +20,24 @@ function watchedClient(fail: (words: string[]) => string | false = () => false) 
     if (error) throw new Error(error);
     return words[1]?.includes('login:t') ? 0 : send(...words);
   };
-  return { commands, options: { client: { sendCommand }, prefix: 'shop:', log: () => {} } };
+  return { commands, options: { ...memory, url: undefined, client: { sendCommand } } };
+}
+
+/** express-session as a bundler leaves it, whose functions have lost their names. */
+async function minifiedSession(): Promise<typeof session> {
+  const require = createRequire(createRequire(import.meta.url).resolve('express-session'));
+  const { code } = await transform(await readFile(require.resolve('./index.js'), 'utf8'), {
+    minify: true,
+    format: 'cjs',
+  });
+  assert.doesNotMatch(code, /ondestroy/);
+  const module = { exports: {} };
+  compileFunction(code, ['exports', 'require', 'module'])(module.exports, require, module);
+  return module.exports as typeof session;
 }
 
 describe("expressLogins and the sessions' store", () => {
   const { serve } = useApplications();
-
-  it('warns without the option store', () => {
-    const warnings: string[] = [];
-    for (const store of [undefined, new session.MemoryStore()])
-      expressLogins({ ...watchedClient().options, store, log: (message) => warnings.push(message) });
-    assert.equal(warnings.length, 1);
-    assert.match(warnings[0] ?? '', /option store/);
-  });
 
   it('lets a request reload the login that it has saved, which stays pending', async () => {
     const store = new session.MemoryStore();
@@ -37,14 +46,26 @@ describe("expressLogins and the sessions' store", () => {
     assert.deepEqual([await browser('reload/ann'), (await logins.devicesOf('ann'))[0]?.isPending], ['ann', true]);
   });
 
-  it('leaves the sessions of another application in the same store alone', async () => {
-    const store = new session.MemoryStore();
-    const open = async (prefix: string) =>
-      (await serve(sessions(store), expressLogins({ ...watchedClient().options, prefix, store })))();
-    for (const browser of [await open('shop:'), await open('blog:')]) {
-      await browser('login/ann');
-      assert.equal(await browser('user'), 'ann');
-    }
+  it("judges each guard's login from before the package, also beside another guard's record", async () => {
+    const { store } = memory;
+    const { options } = watchedClient();
+    const browser = (await serve(sessions(), expressLogins(options)))();
+    expressLogins({ ...options, prefix: 'staff:', user: (data) => Reflect.get(data, 'staffId') });
+    await browser('login/ann');
+    const [id = ''] = Object.keys(Reflect.get(store, 'sessions'));
+    const data = await promisify(store.get)(id);
+    assert.ok(data);
+    await promisify(store.set).call(store, id, Object.assign(data, { staffId: 'bob' }));
+    assert.equal(await promisify(store.get)(id), null);
+  });
+
+  it("ends the other guards' logins with a session that one guard refuses", async () => {
+    const staff = expressLogins({ ...memory, prefix: 'staff:' });
+    const customers = expressLogins(memory);
+    const browser = (await serve(sessions(), staff, customers))();
+    await browser('login/ann');
+    await staff.endAll('ann');
+    assert.deepEqual([await browser('user'), await customers.devicesOf('ann')], [null, []]);
   });
 
   it('destroys no session that is only read, such as that of an application without the package', async () => {
@@ -68,7 +89,7 @@ describe("expressLogins and the sessions' store", () => {
       for (const id of ids) if (id !== req.sessionID) await promisify(store.destroy)(id);
       next();
     };
-    const browser = (await serve(closeBrowser, sessions(store), expressLogins(memory), destroyOthers))();
+    const browser = (await serve(closeBrowser, sessions(store), expressLogins({ ...memory, store }), destroyOthers))();
     for (const route of ['remember/ann', 'resume/ann']) await browser(route);
     assert.deepEqual([await browser('kinds'), await browser('user')], [['device'], 'ann']);
   });
@@ -86,56 +107,44 @@ describe("expressLogins and the sessions' store", () => {
   });
 
   it('issues no cookie if the middleware refuses a login that the store has passed', async () => {
-    const [store, cookies] = [new session.MemoryStore(), [] as unknown[]];
+    const [{ store }, cookies] = [memory, [] as unknown[]];
     const logins = expressLogins(watchedClient().options);
-    const afterLogin: RequestHandler = (req, res, next) => {
-      if (req.path === '/login/ann') return next();
+    const oldLogin: RequestHandler = (req, res, next) => {
+      Object.assign(req.session, { userId: 'ann' });
       res.on('finish', () => cookies.push(res.getHeader('set-cookie')));
-      logins(req, res, next);
+      next();
     };
-    const browser = (await serve(sessions(store), afterLogin))();
-    await browser('login/ann');
+    const browser = (await serve(sessions(), oldLogin, logins))();
     assert.deepEqual(
       [await browser('user'), cookies, await promisify(store.length).call(store)],
       [null, [undefined], 0],
     );
   });
 
-  it("logs nobody out after a failed check, even with unset: 'destroy'", async () => {
-    let isDown = false;
-    const { options } = watchedClient(([name]) => isDown && name === 'SESSION.CHECK' && 'TRYAGAIN later');
-    const store = new session.MemoryStore();
-    const browser = (await serve(sessions(store, { unset: 'destroy' }), expressLogins({ ...options, store })))();
-    await browser('login/ann');
-    isDown = true;
-    assert.equal(await browser('user'), 503);
-    isDown = false;
-    assert.equal(await browser('user'), 'ann');
-  });
+  for (const failing of ['check', 'read']) {
+    it(`logs nobody out after a failed ${failing}, even with unset: 'destroy' and minified code`, async () => {
+      let isDown = false;
+      const { options } = watchedClient(() => isDown && failing === 'check' && 'TRYAGAIN later');
+      const { store } = memory;
+      const { get } = store;
+      store.get = (id, done) => {
+        if (!isDown || failing !== 'read') return get.call(store, id, done);
+        done(Object.assign(new Error('the store is down'), { status: 503 }));
+      };
+      const minified = await minifiedSession();
+      const middleware = minified({ store, secret: 'test', resave: false, saveUninitialized: false, unset: 'destroy' });
+      const browser = (await serve(middleware, expressLogins(options)))();
+      await browser('login/ann');
+      isDown = true;
+      assert.equal(await browser('user'), 503);
+      isDown = false;
+      assert.equal(await browser('user'), 'ann');
+    });
+  }
 
-  it('stops sending KEEPTTL to a proxy that has rejected it', async () => {
-    const { commands, options } = watchedClient((words) => words.includes('KEEPTTL') && 'ERR syntax error');
-    const store = Object.assign(new session.MemoryStore(), { disableTouch: true });
-    const browser = (await serve(sessions(store), expressLogins({ ...options, store })))();
-    await browser('login/ann');
-    commands.length = 0;
-    assert.deepEqual([await browser('user'), await browser('user')], ['ann', 'ann']);
-    assert.deepEqual(
-      commands.map((words) => words[3]),
-      ['KEEPTTL', undefined, undefined],
-    );
-  });
-
-  it('logs in and out through a proxy that knows no reasons and addresses, and remembers that', async () => {
-    const { commands, options } = watchedClient((words) =>
-      words[0] === 'SESSION.END'
-        ? "ERR unknown command 'SESSION.END'"
-        : words.includes('ADDRESS') && 'ERR syntax error',
-    );
-    const browser = (await serve(sessions(), expressLogins(options)))();
-    for (const route of ['login/ann', 'logout']) assert.equal(await browser(route), null);
-    const names = commands.map(([name]) => name);
-    assert.deepEqual(names, ['SESSION.CREATE', 'SESSION.CREATE', 'SESSION.CHECK', 'SESSION.END', 'DEL', 'DEL']);
+  it('names the upgrade if a proxy rejects a command', async () => {
+    const logins = expressLogins(watchedClient(() => 'ERR syntax error').options);
+    await assert.rejects(logins.endAll('ann'), /Upgrade the proxy/);
   });
 
   it('sends a new address once a minute, because the server may not have taken it', async () => {
@@ -171,7 +180,7 @@ describe("expressLogins and the sessions' store", () => {
     for (const ttl of [weekS, () => weekS]) {
       const { commands, options } = watchedClient();
       const store = Object.assign(new session.MemoryStore(), { disableTouch: true, ttl });
-      const browser = (await serve(sessions(store), expressLogins(options)))();
+      const browser = (await serve(sessions(store), expressLogins({ ...options, store })))();
       for (const route of ['login/ann', 'user']) await browser(route);
       const isRenewed = !commands.flat().includes('KEEPTTL');
       assert.ok(ttl === weekS ? Number(commands[0]?.[5]) >= weekS * 1_000 : isRenewed, JSON.stringify(commands));
