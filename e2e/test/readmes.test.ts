@@ -9,18 +9,18 @@ import { LocalCluster } from '../../test-kit/src/local-cluster.ts';
 import { runReadme } from '../../test-kit/src/readme-example.ts';
 import { packageFolder } from '../src/package-folder.ts';
 
-/** Asks the application on `server` twice, as one browser, and ends the process as a service manager does. */
-const twoVisits = `
-  import { once } from 'node:events';
-  if (!server.listening) await once(server, 'listening');
-  const origin = 'http://127.0.0.1:' + server.address().port;
-  const first = await fetch(origin);
-  const firstText = await first.text();
-  const cookie = first.headers.getSetCookie().map((one) => one.split(';')[0]).join('; ');
-  const second = await fetch(origin, { headers: { cookie } });
-  console.log(firstText, 'then', await second.text());
+/** Races the logins of the application that `serve` reaches, and ends the process as a service manager does. */
+const racing = (serve: string): string => `
+  const { raceLogins } = await import('${new URL('../src/store-races.ts', import.meta.url)}');
+  await raceLogins(${serve}, NODES);
   process.kill(process.pid, 'SIGTERM');
 `;
+const racingOnServer = `
+  import { once } from 'node:events';
+  if (!server.listening) await once(server, 'listening');
+  ${racing("(path, init) => fetch('http://127.0.0.1:' + server.address().port + path, init)")}
+`;
+const final = /logouts are final/;
 /** Cases of any test runner, run one after another. */
 const testRunner = `
   const cases = [];
@@ -37,31 +37,19 @@ interface Page {
 }
 
 const pages: readonly Page[] = [
-  { name: 'express-session', after: twoVisits, says: /visit 1 then visit 2/ },
-  { name: 'fastify-session', after: `const { server } = app;${twoVisits}`, says: /visit 1 then visit 2/ },
-  { name: 'koa-session', after: twoVisits, says: /visit 1 then visit 2/ },
-  {
-    name: 'hono-session',
-    after: `
-      const first = await app.request('/');
-      const firstText = await first.text();
-      const cookie = first.headers.getSetCookie()[0].split(';')[0];
-      const second = await app.request('/', { headers: { cookie } });
-      console.log(firstText, 'then', await second.text());
-      process.kill(process.pid, 'SIGTERM');
-    `,
-    says: /visit 1 then visit 2/,
-  },
+  { name: 'express-session', after: racingOnServer, says: final },
+  { name: 'fastify-session', after: `const { server } = app;${racingOnServer}`, says: final },
+  { name: 'koa-session', after: racingOnServer, says: final },
+  { name: 'hono-session', after: racing('async (path, init) => app.request(path, init)'), says: final },
   {
     name: 'react-router',
-    after: `
-      const first = await loader({ request: new Request('http://localhost') });
-      const headers = { cookie: first.headers.getSetCookie()[0].split(';')[0] };
-      console.log(await (await loader({ request: new Request('http://localhost', { headers }) })).json());
-    `,
-    says: /visits: 2/,
+    // It has no shutdown hook, and must exit by itself.
+    after: `process.on('SIGTERM', () => {});${racing(
+      "(path, init) => (path === '/' ? loader : action)({ request: new Request('http://localhost?' + path.slice(1), init) })",
+    )}`,
+    says: final,
   },
-  { name: 'session-store', after: '', says: /\[ 'book' \]/ },
+  { name: 'session-store', after: '', says: /\[ 'book' \]\n1 undefined/ },
   { name: 'keyv', after: '', says: /^hello$/m },
   { name: 'unstorage', after: '', says: /\{ user: 'ada' \}/ },
   {
@@ -140,7 +128,7 @@ describe('the manual and the READMEs of the stores', function () {
           .replaceAll(/nodes: \[.*?\]/g, `nodes: ${JSON.stringify(cluster.addresses)}, timeoutMs: 30_000`)
           // A busy machine takes its time.
           .replaceAll('{ client', '{ client, timeoutMs: 30_000');
-        return `${before}${here}${after}`;
+        return `${before}${here}${after.replace('NODES', `'${cluster.addresses}'`)}`;
       };
       const { code, stdout, stderr } = await runReadme(directory, adapt);
       assert.equal(code, 0, stderr);

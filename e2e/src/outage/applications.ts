@@ -30,7 +30,10 @@ export const applications: Readonly<Record<string, Serve>> = {
   fastify: serveFastify,
   koa: serveKoa,
   hono: (options) => listenerOf(serveHono(options)),
-  'react-router': (options) => listenerOf(serveReactRouter(createHoldfastSessionStorage(options))),
+  'react-router': (options) =>
+    listenerOf(
+      serveReactRouter(createHoldfastSessionStorage({ user: ({ user }) => user as string | undefined, ...options })),
+    ),
   'keyv 5': serveKeyv5,
   'keyv 6': serveKeyv6,
   unstorage: serveUnstorage,

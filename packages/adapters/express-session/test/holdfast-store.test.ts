@@ -91,7 +91,7 @@ describe('HoldfastStore', () => {
   });
 
   it('does not crash on a destroy without a callback during an outage, like MemoryStore', async () => {
-    const store = new HoldfastStore({ client: absentClient });
+    const store = new HoldfastStore({ client: absentClient, user: () => undefined });
     const { untaken, codes } = await untakenOf([
       () => store.destroy('s'),
       () => store.set('s', data()),

@@ -292,7 +292,7 @@ describe('a Fastify application', () => {
     });
 
     it('does not crash when an unawaited call fails', async () => {
-      const store = new HoldfastStore({ client: absentClient });
+      const store = new HoldfastStore({ client: absentClient, user: () => undefined });
       const session = { cookie: { originalMaxAge: null } } as never;
       const calls = [() => store.destroy('s'), () => store.set('s', session), () => store.get('s')];
       const { untaken, codes } = await untakenOf([...calls, () => store.destroyByUser('ada')]);

@@ -25,6 +25,21 @@ interface SessionStorage {
   delete(sessionId: string): void;
 }
 
+/** What this storage uses of @hono/session's `c.var.session`. */
+interface HonoSession {
+  readonly data: unknown;
+  get(): Promise<unknown>;
+}
+
+function isDeleted(session: HonoSession): boolean {
+  try {
+    void session.data;
+    return false;
+  } catch (error) {
+    return String(error).includes('destroyed');
+  }
+}
+
 /**
  * Storage for @hono/session backed by a Holdfast cluster. Concurrent requests that change different fields of a
  * session both keep their changes, and a request still in flight cannot recreate a destroyed session.
@@ -50,6 +65,12 @@ export class HoldfastSessions {
       const storage = new RequestStorage(this.#store, this.#settings);
       context.set('sessionStorage', storage);
       await next();
+      const { session } = context.var as { readonly session?: HonoSession };
+      // A session that is deleted unread only loses its cookie. Reading it reveals the ID, which the cookie has encrypted.
+      if (storage.isUnused && session !== undefined && isDeleted(session)) {
+        await session.get();
+        storage.deleteRead();
+      }
       await storage.settle();
     };
   }

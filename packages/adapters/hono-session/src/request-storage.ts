@@ -23,6 +23,10 @@ export class RequestStorage {
     this.#settings = settings;
   }
 
+  get isUnused(): boolean {
+    return this.#reads.size + this.#written.size === 0;
+  }
+
   async get(sessionId: string): Promise<SessionFields | null> {
     if (!this.#reads.has(sessionId)) this.#reads.set(sessionId, this.#read(sessionId));
     const found = await this.#reads.get(sessionId);
@@ -37,6 +41,10 @@ export class RequestStorage {
 
   delete(sessionId: string): void {
     this.#write(sessionId, this.#store.destroy(sessionId));
+  }
+
+  deleteRead(): void {
+    for (const sessionId of this.#reads.keys()) this.delete(sessionId);
   }
 
   /**

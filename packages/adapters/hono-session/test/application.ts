@@ -4,7 +4,7 @@ import { HoldfastSessions, type HoldfastSessionsOptions } from '../src/index.ts'
 
 /** For `e2e/src/outage`. */
 export function serveHono(options: HoldfastSessionsOptions): (request: Request) => Response | Promise<Response> {
-  const sessions = new HoldfastSessions(options);
+  const sessions = new HoldfastSessions({ user: ({ user }) => user as string | undefined, ...options });
   const app = new Hono<SessionEnv>();
   app.get('/careless', (context) => {
     void sessions.destroyByUser('nobody');

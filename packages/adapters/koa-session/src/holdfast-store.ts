@@ -87,8 +87,16 @@ export class HoldfastStore {
     await this.#store.save(key, session, ttlMs, this.#chains.of(ctx ?? session, key), isSameField);
   }
 
-  destroy(key: string): Promise<void> {
-    return this.#store.destroy(key);
+  destroy(key: string, { ctx }: CallOptions = {}): Promise<void> {
+    return ignorable(this.#destroy(key, ctx));
+  }
+
+  /** `regenerate` destroys the session, and then saves its data under a new ID. That must not undo a logout that came in between. */
+  async #destroy(key: string, ctx: CallOptions['ctx']): Promise<void> {
+    const user = ctx && this.#chains.of(ctx, key).baseline?.user;
+    if ((await this.#store.tryDestroy(key)) || !user) return;
+    const session = Object(ctx?.session);
+    for (const name of Object.keys(session.toJSON?.() ?? {})) delete session[name];
   }
 
   /** Destroys a user's sessions in this store (see the `user` option) and returns their number. */

@@ -41,6 +41,7 @@ describe('a Koa application', () => {
       if (path.startsWith('/slow/') && session) {
         await requests.hold(path.slice(6));
         session[path.slice(6)] = 1;
+        if (path === '/slow/renew') await (session.regenerate as () => Promise<void>)();
       }
       if (path === '/') context.body = JSON.parse(JSON.stringify(session ?? {}));
     });
@@ -59,6 +60,18 @@ describe('a Koa application', () => {
     await browser.get('/login/bob');
     await changeDuringLogout(browser, requests);
     assert.deepEqual((await browser.get('/')).body, {});
+  });
+
+  it('does not move a login to a new ID after its deletion', async () => {
+    const { store } = open({ user: ({ user }) => user as string | undefined });
+    const { browser, requests } = await serve(store);
+    await browser.get('/login/ada');
+    const slow = browser.get('/slow/renew');
+    const release = await requests.held('renew');
+    await store.destroyByUser('ada');
+    release();
+    await slow;
+    assert.deepEqual([(await browser.get('/')).body, await store.devices('ada')], [{}, []]);
   });
 
   it('gives browser sessions the TTL in the options', async () => {
@@ -153,7 +166,7 @@ describe('a Koa application', () => {
     });
 
     it('does not crash when an unawaited call fails', async () => {
-      const store = new HoldfastStore({ client: absentClient });
+      const store = new HoldfastStore({ client: absentClient, user: () => undefined });
       const calls = [() => store.destroy('s'), () => store.set('s', {}), () => store.get('s')];
       const { untaken, codes } = await untakenOf([...calls, () => store.destroyByUser('ada')]);
       store.close();

@@ -66,6 +66,8 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
   const idleMs = Math.ceil(ttlMsOption(options));
   const cookie = isCookie(given) ? given : createCookie(given?.name || '__session', given);
   const chains = new WeakMap<object, SaveChain>();
+  /** For each session that its own request has destroyed, the new session that gets its later changes. */
+  const successors = new WeakMap<object, Session<Data, FlashData>>();
 
   function chainOf(session: Session<Data, FlashData>): SaveChain {
     const known = chains.get(session);
@@ -90,6 +92,18 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
     return id !== '' && store.tryDestroy(id);
   }
 
+  /** A message that is flashed after a logout must reach the next page, but none of the old data may. */
+  function redirectChanges(session: Session<Data, FlashData>): void {
+    const [successor, own] = [createSession<Data, FlashData>(), { ...session }];
+    successors.set(session, successor);
+    for (const method of ['get', 'set', 'flash', 'unset'] as const) {
+      session[method] = (...words: unknown[]) => {
+        Reflect.apply(successor[method], successor, words);
+        return Reflect.apply(own[method], session, words);
+      };
+    }
+  }
+
   return {
     async getSession(cookieHeader, parseOptions) {
       const id: unknown = await cookie.parse(cookieHeader ?? null, parseOptions);
@@ -108,7 +122,9 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
       return session;
     },
 
-    async commitSession(session, serializeOptions) {
+    async commitSession(given, serializeOptions) {
+      const session = successors.get(given) ?? given;
+      if (session !== given && !chains.has(session) && Object.keys(session.data).length === 0) return UNCHANGED_COOKIE;
       const chain = chainOf(session);
       const { maxAge, expires = cookie.expires } = serializeOptions ?? {};
       const cookieMs = typeof maxAge === 'number' ? maxAge * 1_000 : expires ? expires.getTime() - wallMs() : undefined;
@@ -126,12 +142,14 @@ export function createHoldfastSessionStorage<Data = SessionData, FlashData = Dat
     },
 
     async destroySession(session, serializeOptions) {
-      await destroy(session);
+      await destroy(successors.get(session) ?? session);
+      redirectChanges(session);
       // Set `maxAge` too, or the cookie's configured `maxAge` would override `expires`.
       return cookie.serialize('', { ...serializeOptions, maxAge: 0, expires: new Date(0) });
     },
 
-    async regenerateSession(session) {
+    async regenerateSession(given) {
+      const session = successors.get(given) ?? given;
       // Do not copy the data of a session that has ended, because that would undo the logout.
       const wasLive = await destroy(session);
       const hasEnded = !wasLive && (session.id !== '' || chains.has(session));

@@ -79,9 +79,19 @@ describe('a React Router session storage', () => {
     const [first, second] = await Promise.all([commitSession(session), commitSession(session)]);
     assert.deepEqual([first, (await stored()).length], [second, 1]);
     assert.match(await destroySession(session), /^__session=;.* Expires=Thu, 01 Jan 1970/);
-    session.set('user', 'ada');
     await commitSession(session);
     assert.deepEqual(await stored(), []);
+  });
+
+  it("keeps what a request changes after its own logout in a new session, without the old one's data", async () => {
+    const { getSession, commitSession, destroySession, login } = open();
+    const cookie = await login();
+    const session = await getSession(cookie);
+    await destroySession(session);
+    session.flash('message', 'goodbye');
+    const next = await getSession(await commitSession(session));
+    assert.deepEqual([next.get('message'), next.data], ['goodbye', {}]);
+    assert.equal((await getSession(cookie)).id, '');
   });
 
   it('shows a flash value once', async () => {

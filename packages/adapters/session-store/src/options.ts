@@ -72,7 +72,7 @@ export interface SessionStoreOptions {
    * (`reject`). With `last-write`, saves always replace the whole session.
    */
   readonly conflict?: ConflictPolicy | undefined;
-  /** Returns the session's user; called on every save. Required for `destroyByUser` and `userLimit`. */
+  /** Returns the session's user; called on every save. Required for `userLimit`, and for every call and command by user. */
   readonly user?: ((session: SessionFields) => UserName | null | undefined) | undefined;
   /** Maximum number of live sessions per user under this prefix. Default: unlimited. */
   readonly userLimit?: Omit<UserLimit, 'prefix'> | undefined;

@@ -10,6 +10,7 @@ import { failureOf, isResultDropped, outageOf, readAfterWrite } from './errors.t
 import { type IsSameField, isSameField, type StoredFields, sessionFields, storedFields } from './fields.ts';
 import { jsonTextClient } from './json-text-client.ts';
 import {
+  invalid,
   type SavedEvent,
   type SessionFields,
   type SessionStoreOptions,
@@ -162,10 +163,10 @@ export class SessionStore {
     return ignorable(this.#destroy(sessionId));
   }
 
-  /** Destroys a user's sessions in this store and returns their number. The `user` option assigns sessions to users. */
+  /** Destroys a user's sessions in this store and returns their number. Like every call by user, it needs the `user` option. */
   destroyByUser(user: UserName): Promise<number> {
     return this.#inPages(async (options) => {
-      const name = userNameOf(user);
+      const name = this.#nameOf(user);
       if (name === undefined) return 0;
       await Promise.all([...this.#creations.endAll(name), ...this.#writes.logins.of(name)]);
       return this.#client.deleteMatching({ ...this.#ids.filter, user: name }, options);
@@ -175,7 +176,7 @@ export class SessionStore {
   /** Lists a user's sessions, oldest first, without counting an access. The one with `sessionId` is marked as current. */
   devices(user: UserName, sessionId?: string): Promise<Device[]> {
     return this.#inPages(async (options) => {
-      const name = userNameOf(user);
+      const name = this.#nameOf(user);
       if (name === undefined) return [];
       const current = sessionId ? this.#ids.of(sessionId) : undefined;
       const sessions = this.#client.loadAll<StoredFields>({ ...this.#ids.filter, user: name }, options);
@@ -192,7 +193,7 @@ export class SessionStore {
   /** Destroys the session with this ID from `devices`, if it is the user's, and returns whether it did. */
   destroyDevice(user: UserName, deviceId: string): Promise<boolean> {
     return this.#inPages(async (options) => {
-      const name = userNameOf(user);
+      const name = this.#nameOf(user);
       const ids = name === undefined ? [] : await this.#listIds(name, options);
       const id = ids.map((one) => this.#ids.prefix + one).find((one) => deviceIdOf(one) === deviceId);
       return id !== undefined && (await this.#client.delete(id, options)) > 0;
@@ -204,7 +205,7 @@ export class SessionStore {
    */
   ids(user?: UserName): Promise<string[]> {
     return this.#inPages(async (options) => {
-      const name = userNameOf(user);
+      const name = user === undefined ? undefined : this.#nameOf(user);
       // An empty user name matches no session, whereas an omitted one matches all.
       return user !== undefined && name === undefined ? [] : this.#listIds(name, options);
     });
@@ -317,6 +318,12 @@ export class SessionStore {
         mayBeReplaced = true;
       }
     }
+  }
+
+  /** Without the option `user`, no session has a user, and a call would report that there is nothing to end. */
+  #nameOf(user: UserName): string | undefined {
+    if (this.#settings.userOf !== undefined) return userNameOf(user);
+    throw invalid('this call needs the user option', 'give the store the option user: (session) => session.userId');
   }
 
   #stateOf(session: object, ttlMs: number | null): SavedState {

@@ -32,7 +32,13 @@ describe('a session store during an outage', () => {
       decodeValue: () => ({ user: 'ada' }),
     } as unknown as StoreClient;
     const onAvailability = (isAvailable: boolean) => events.push(isAvailable);
-    ({ store, clock } = new ScriptedStore({ client, onUnavailable: 'stale-read', touchAfterMs: 0, onAvailability }));
+    ({ store, clock } = new ScriptedStore({
+      client,
+      onUnavailable: 'stale-read',
+      touchAfterMs: 0,
+      onAvailability,
+      user: () => undefined,
+    }));
   });
   afterEach(() => store.close());
 

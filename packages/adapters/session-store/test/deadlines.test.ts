@@ -17,14 +17,18 @@ describe('calls of a session store that take many requests', () => {
   for (const [name, call] of Object.entries(calls)) {
     it(`${name} takes longer than the timeout of one request`, async () => {
       const client = new SlowClient('sess:');
-      assert.equal(await call(new SessionStore({ client, timeoutMs: 50 }), client), 10);
+      assert.equal(await call(new SessionStore({ client, user: () => undefined, timeoutMs: 50 }), client), 10);
     });
 
     it(`${name} rejects if a page times out, and reports no outage`, async () => {
       const client = new SlowClient('sess:');
       client.failingPage = 1;
       const events: boolean[] = [];
-      const store = new SessionStore({ client, onAvailability: (isAvailable) => events.push(isAvailable) });
+      const store = new SessionStore({
+        client,
+        user: () => undefined,
+        onAvailability: (isAvailable) => events.push(isAvailable),
+      });
       await assert.rejects(call(store, client), { code: 'TIMEOUT' });
       store.close();
       assert.deepEqual(events, []);

@@ -9,6 +9,19 @@ describe("a user's devices", () => {
   const open = storesOf(SessionStore, nodes);
   const user = (session: SessionFields) => session.user as string;
 
+  it('cannot be listed or ended without the option user, which would find none', async () => {
+    const { store } = open();
+    await store.save('phone', { user: 'ann' }, 60_000);
+    for (const call of [
+      store.destroyByUser('ann'),
+      store.devices('ann'),
+      store.destroyDevice('ann', 'a'),
+      store.ids('ann'),
+    ])
+      await assert.rejects(call, { code: 'VALIDATION', message: /user option/ });
+    assert.deepEqual(await store.ids(), ['phone']);
+  });
+
   for (const options of [{}, { hashIds: true }, { format: 'json' }] as const) {
     it(`are listed without their session IDs, and ended only by their user, with ${JSON.stringify(options)}`, async () => {
       const [{ store }, { store: other }] = [open({ user, ...options }), open({ user, ...options })];

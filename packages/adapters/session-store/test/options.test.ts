@@ -82,7 +82,7 @@ describe('session store options', () => {
   });
 
   it('does not crash when an unawaited call fails', async () => {
-    const store = new SessionStore({ client: absentClient });
+    const store = new SessionStore({ client: absentClient, user: () => undefined });
     const { untaken, codes } = await untakenOf([
       () => store.read('s'),
       () => store.save('s', {}, 1_000),

@@ -164,7 +164,7 @@ describe('a session that was not read', () => {
 
 describe("a store's sessions", () => {
   it('are listed by prefix and user, and never for an empty user', async () => {
-    const { store, calls } = new ScriptedStore({ prefix: '' });
+    const { store, calls } = new ScriptedStore({ prefix: '', user: () => undefined });
     assert.deepEqual([await store.ids(''), await store.destroyByUser('')], [[], 0]);
     await Promise.all([store.ids(), store.ids(7)]);
     assert.deepEqual(
