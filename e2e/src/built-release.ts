@@ -1,4 +1,4 @@
-/** The previous release, built from the history of this clone. */
+/** An earlier release, built from the history of this clone. */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -9,13 +9,16 @@ import { Program } from './program.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
+/** Release 0.10.0, the last one with state machine version 9. */
+export const VERSION_9_COMMIT = 'bd2473566ee14833cde18d8daf113c29f1eefd9c';
+
 /** Resolves to the release's directory, which stays in the cache. */
-export async function builtRelease(): Promise<string> {
+export async function builtRelease(commit = previousCommit): Promise<string> {
   const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
-  const directory = join(cache, 'holdfast/releases', previousCommit.slice(0, 9));
+  const directory = join(cache, 'holdfast/releases', commit.slice(0, 9));
   if (existsSync(join(directory, 'node_modules/.setup-stamp'))) return directory;
   await mkdir(directory, { recursive: true });
-  const script = `git archive ${previousCommit} | tar -x -C "$0"`;
+  const script = `git archive ${commit} | tar -x -C "$0"`;
   await new Program(['bash', '-o', 'pipefail', '-c', script, directory], { cwd: root }).succeeded();
   await new Program([process.execPath, 'scripts/setup.mjs'], { cwd: directory }).succeeded();
   return directory;

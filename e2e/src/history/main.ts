@@ -5,7 +5,7 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
-import { builtRelease } from '../built-release.ts';
+import { builtRelease, VERSION_9_COMMIT } from '../built-release.ts';
 import { ClusterProcess, command, commandIn, type NodeProcess } from '../cluster-process.ts';
 import { segmentsOf } from '../log-trimming.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
@@ -115,7 +115,7 @@ async function proveRolling(): Promise<void> {
 }
 
 async function proveUpgrade(): Promise<void> {
-  const released = commandIn(await builtRelease());
+  const released = commandIn(await builtRelease(VERSION_9_COMMIT));
   await using cluster = await ClusterProcess.start(0);
   for (let count = 0; count < 3; count += 1) await cluster.add(FLAGS, [], released);
   const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];

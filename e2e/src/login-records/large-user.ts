@@ -13,7 +13,7 @@ import { encodeText } from '../../../packages/redis/src/values/index.ts';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
-import { builtRelease } from '../built-release.ts';
+import { builtRelease, VERSION_9_COMMIT } from '../built-release.ts';
 import { command, commandIn, NodeProcess } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { markdownTable } from '../markdown-table.ts';
@@ -53,7 +53,7 @@ interface Run {
 
 export async function proveLargeUser(records: number): Promise<void> {
   await using scratch = await temporaryDirectory();
-  const [previous, loaded] = [commandIn(await builtRelease()), join(scratch.path, 'loaded')];
+  const [previous, loaded] = [commandIn(await builtRelease(VERSION_9_COMMIT)), join(scratch.path, 'loaded')];
   await withNode(loaded, previous, (node) => load(node, records));
   let copies = 0;
   const measure = async (executable: string, steps: (run: Run) => Promise<void>): Promise<Map<string, Figures>> => {

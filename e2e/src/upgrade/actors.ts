@@ -2,46 +2,9 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client } from '@holdfast/client';
-import { ClusterProcess, holdfast } from '../cluster-process.ts';
-import { ProxyProcess } from '../proxy-process.ts';
-import { print } from '../stress-tests/output.ts';
-import { TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
-import { released, releasedClient, runReleased } from './release.ts';
+import { TIMEOUT_MS } from './loaded-cluster.ts';
+import { releasedClient, runReleased } from './release.ts';
 import { connect } from './streams.ts';
-
-/** A short upgrade without load: holds it, rolls a node back from its log and from its checkpoint, and then switches. */
-export async function upgradesWithReasons(): Promise<void> {
-  const flags = ['--http', 'none'];
-  await using cluster = await ClusterProcess.start(0);
-  const old = await cluster.add(flags, [], released);
-  const held = await cluster.add(flags);
-  const listen = ({ address }: typeof old): string[] => ['--listen', address, ...flags];
-  for (const end of ['kill', 'stop'] as const) {
-    await endsWithReason([held.address], false);
-    await held[end]();
-    assert.equal((await holdfast(['downgrade', '--data', held.dataDirectory])).code, 0);
-    await held.start(listen(held), released);
-    await endsWithReason([held.address], false);
-    await cluster.run('check');
-    await held.stop();
-    await held.start([...listen(held), '--hold-upgrade']);
-    print(`reasons: dropped before the switch, and 0.10.0 runs the directory after a ${end}`);
-  }
-  await old.stop();
-  await old.start(listen(old));
-  await endsWithReason([old.address], false);
-  await held.stop();
-  await held.start(listen(held));
-  await untilSwitched(cluster.nodes);
-  await endsWithReason(cluster.addresses, true);
-  await using proxy = await ProxyProcess.start(cluster.addresses, [], [], released);
-  await namesTokenThrough([proxy.address], cluster.addresses);
-  await cluster.run('check');
-  print('reasons: recorded after the switch, and the client, the command line and the proxy of 0.10.0 keep working');
-  await old.stop();
-  await assert.rejects(old.start(listen(old), released), /ended with exit 1.*version 10/s);
-  print('reasons: a node of 0.10.0 refuses to start after the switch');
-}
 
 /**
  * Ends a session with a reason through each node, whichever release it runs. The clients of both releases must then get
@@ -68,7 +31,7 @@ export async function endsWithReason(nodes: readonly string[], isRecorded: boole
         ['delete', 'deleted'],
       ]) {
         const { value } = await watch.next();
-        assert.deepEqual([value?.type, value?.cause ?? null], [type, isRecorded && each === client ? cause : null]);
+        assert.deepEqual([value?.type, value?.cause ?? null], [type, isRecorded ? cause : null]);
       }
     }
     assert.match(await runReleased('history', '--user', user, '--node', address), /deleted/);

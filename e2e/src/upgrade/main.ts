@@ -1,6 +1,6 @@
 /**
- * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v9` starts from the previous release's
- * state machine version, and `v8` to `v3` from clusters that it holds at earlier ones. Each ends
+ * A rolling upgrade, a rollback and a second upgrade, all under load. The part `v10` starts from the previous release's
+ * state machine version, which is also this one's. `v9` to `v3` start from clusters that it holds at earlier ones, and end
  * with the switch. The part `proxies` follows the manual.
  */
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { freePort } from '../../../test-kit/src/free-port.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
 import { print } from '../stress-tests/output.ts';
-import { endsWithReason, upgradesWithReasons } from './actors.ts';
+import { endsWithReason } from './actors.ts';
 import { refusesLimitPrefix, servesLimitPrefix } from './limit-prefix.ts';
 import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { refusesPolicies, servesPolicies } from './policies.ts';
@@ -31,13 +31,13 @@ const fixtures: Readonly<Record<number, string>> = {
   6: 'sixth-release',
   7: 'seventh-release',
   8: 'eighth-release',
+  9: 'tenth-release',
 };
 
-assert.ok(isPrevious, 'only version 0.10.0 can be upgraded node by node: use the stress test full-stop');
+assert.ok(isPrevious, 'only version 0.11.0 can be upgraded node by node: use the stress test full-stop');
 const versions = [PREVIOUS_VERSION, ...Object.keys(fixtures).map(Number).reverse()];
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
-  reasons: upgradesWithReasons,
   proxies: upgradesWithProxies,
   ...Object.fromEntries(versions.map((version) => [`v${version}`, () => upgradesFrom(version)])),
 };
@@ -74,7 +74,6 @@ async function bootstrapsBesideRelease(): Promise<void> {
       await node.stop();
       await node.start(flags(i));
     }
-    await untilSwitched(mixed.nodes);
     assert.ok((await client.check()).equal);
   }
   print('bootstrap: nodes of both releases form a cluster together, and agree on its state');
@@ -114,18 +113,19 @@ async function upgradesFrom(version: number): Promise<void> {
   await cluster.catchUp(n1, HOLD);
   await replace(n2, HOLD);
   await cluster.catchUp(n3, HOLD, released);
-  await endsWithReason(processes.addresses, false);
+  await endsWithReason(processes.addresses, version >= sinceVersion.actors);
   await verify('each release catches up from the log and from a snapshot of the other');
   await replace(n3, HOLD);
   await checkVersion(cluster, processes, version);
   await verify('upgrade');
 
   for (const node of [n1, n2, n3]) await replace(node, HOLD, released);
-  await endsWithReason(processes.addresses, false);
+  await endsWithReason(processes.addresses, version >= sinceVersion.actors);
   await verify('rollback');
 
   for (const node of [n1, n2, n3]) await replace(node, node === n1 ? HOLD : []);
   await verify('second upgrade');
+  if (version === MACHINE_VERSION_MAX) return;
 
   await until('status shows the hold of one node', isHeld, TIMEOUT_MS);
   assert.match((await holdfast(['doctor', '--json', '--node', n1.address])).stdout, /upgrade-held/);
@@ -139,9 +139,6 @@ async function upgradesFrom(version: number): Promise<void> {
   await verify('switch');
 
   await n1.stop();
-  const refused = await holdfast(['downgrade', '--data', n1.dataDirectory]);
-  assert.match(refused.stderr, /which the previous release cannot run/);
-  await assert.rejects(cluster.start(n1, [], released), /ended with exit 1.*version 10/s);
-  await cluster.start(n1, []);
-  await verify('a refused rollback after the switch');
+  await cluster.start(n1, [], released);
+  await verify('a rollback after the switch');
 }

@@ -25,7 +25,7 @@ if (process.argv[2] === undefined || !existsSync(released)) {
 // The earlier build of 0.1.0 states no version.
 const { version = '0.1.0' } = JSON.parse(readFileSync(resolve(clone, 'package.json'), 'utf8'));
 /** The release from which a rolling upgrade is supported. */
-export const isPrevious = version === '0.10.0';
+export const isPrevious = version === '0.11.0';
 /** This release refuses to run beside its nodes. */
 export const isRefused = version.localeCompare('0.6.0', 'en', { numeric: true }) < 0;
 /** Nodes of earlier releases have other protocol IDs. */

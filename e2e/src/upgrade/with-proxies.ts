@@ -1,4 +1,4 @@
-/** Follows docs/operating/upgrading.md from 0.10.0 and back, with a writer on a proxy of each release. */
+/** Follows docs/operating/upgrading.md from 0.11.0 and back, with a writer on a proxy of each release. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
 import { namesTokenThrough } from './actors.ts';
-import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
+import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
 import { LoginRecords } from './login-records.ts';
 import { servesPolicies } from './policies.ts';
 import { released, runReleased } from './release.ts';
@@ -94,7 +94,7 @@ export async function upgradesWithProxies(): Promise<void> {
   await cluster.settle();
   const nodes = await leaderLast();
   for (const node of nodes) {
-    // The leader is killed under load, so that 0.10.0 replays a log that this release wrote.
+    // The leader is killed under load, so that 0.11.0 replays a log that this release wrote.
     if (node === nodes.at(-1)) await node.kill();
     else await processes.run('drain', node.name, '--timeout', '1m').then(() => node.stop());
     await succeed('downgrade', '--data', node.dataDirectory);
@@ -104,14 +104,13 @@ export async function upgradesWithProxies(): Promise<void> {
   await early.runRelease();
   await cluster.settle();
   await runReleased('check', ...nodeFlags);
-  await verify('rollback, also after a kill, and the check of 0.10.0 passes', '0.10.0');
+  await verify('rollback, also after a kill, and the check of 0.11.0 passes', '0.11.0');
 
   await early.upgrade();
   for (const node of await leaderLast()) {
     await node.stop();
     await cluster.start(node, []);
   }
-  await untilSwitched(processes.nodes);
   await namesTokenThrough([late.address, early.address], processes.addresses);
   await logins.check();
   await servesPolicies(processes.addresses, [late.address, early.address]);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { hasHistory } from '../../../packages/sessions/test/previous-release.ts';
 import { skip } from '../../../test-kit/src/skip.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
-import { builtRelease } from '../../src/built-release.ts';
+import { builtRelease, VERSION_9_COMMIT } from '../../src/built-release.ts';
 import { ClusterProcess, holdfast, type NodeProcess, succeed } from '../../src/cluster-process.ts';
 
 describe('the role helpdesk in an upgrade', function () {
@@ -12,7 +12,7 @@ describe('the role helpdesk in an upgrade', function () {
 
   it('is refused until the switch, and then outlasts a restart, a join and a restore', async function () {
     if (!hasHistory()) skip(this, 'needs the Git history');
-    const previous = join(await builtRelease(), 'packages/cli/bin/holdfast.js');
+    const previous = join(await builtRelease(VERSION_9_COMMIT), 'packages/cli/bin/holdfast.js');
     await using cluster = await ClusterProcess.start(0);
     const old = await cluster.add([], [], previous);
     await cluster.run('store', 'gone', '{}', '--user', 'bob');

@@ -14,7 +14,7 @@ import { hasHistory } from '../../../packages/sessions/test/previous-release.ts'
 import { skip } from '../../../test-kit/src/skip.ts';
 import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
-import { builtRelease } from '../../src/built-release.ts';
+import { builtRelease, VERSION_9_COMMIT } from '../../src/built-release.ts';
 import { ProxyProcess } from '../../src/proxy-process.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 import { sampleArguments, sampleRequests } from './samples.ts';
@@ -153,9 +153,9 @@ describe("a helpdesk's token", function () {
       await tryRedis(proxy.port, holder());
     });
 
-    it(`is a monitor's to a proxy of the previous release, ${kind}`, async function () {
+    it(`is a monitor's to a proxy of 0.10.0, ${kind}`, async function () {
       if (!hasHistory()) skip(this, 'needs the Git history');
-      const previous = join(await builtRelease(), 'packages/cli/bin/holdfast.js');
+      const previous = join(await builtRelease(VERSION_9_COMMIT), 'packages/cli/bin/holdfast.js');
       await using proxy = await ProxyProcess.start(
         cluster.nodes.map(({ address }) => address),
         [],
@@ -170,9 +170,9 @@ describe("a helpdesk's token", function () {
     });
   }
 
-  it("is listed as a monitor's by a client of the previous release", async function () {
+  it("is listed as a monitor's by a client of 0.10.0", async function () {
     if (!hasHistory()) skip(this, 'needs the Git history');
-    const previous = join(await builtRelease(), 'packages/cli/bin/holdfast.js');
+    const previous = join(await builtRelease(VERSION_9_COMMIT), 'packages/cli/bin/holdfast.js');
     const words = [previous, 'token', 'list', '--json', '--node', cluster.nodes[1]?.address ?? ''];
     const { stdout } = await promisify(execFile)(process.execPath, words);
     const rolesIn = ({ items }: { items: readonly { role: string }[] }) => items.map(({ role }) => role);

@@ -83,7 +83,7 @@ for (const { name, heldVersion } of releases) {
         assert.equal((await downgrade()).machineVersion, heldVersion);
         await checkLast(await start(kind, keys));
         await stopAll();
-        await assert.rejects(downgrade(), new RegExp(`switched to state machine version ${MACHINE_VERSION_MAX}`));
+        assert.equal((await downgrade()).machineVersion, MACHINE_VERSION_MAX);
 
         const node = await start(kind, keys);
         await checkLast(node);

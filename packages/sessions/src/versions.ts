@@ -19,7 +19,7 @@ export const FIRST_VERSION = 1;
  */
 export const OLDEST_PEER_VERSION = 3;
 /** The newest state machine version that the previous release supports. */
-export const PREVIOUS_VERSION = 9;
+export const PREVIOUS_VERSION = 10;
 
 export interface MachineVersions {
   /** The oldest and the newest state machine version that this node supports. */

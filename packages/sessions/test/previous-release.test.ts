@@ -47,7 +47,11 @@ const lowLimits = {
 };
 const logs = [
   { title: 'at its newest version', versions: [PREVIOUS_VERSION], limits: {} },
-  { title: 'with version switches and low limits', versions: [3, 4, 5, 6, 7, 8, PREVIOUS_VERSION], limits: lowLimits },
+  {
+    title: 'with version switches and low limits',
+    versions: [3, 4, 5, 6, 7, 8, 9, PREVIOUS_VERSION],
+    limits: lowLimits,
+  },
 ];
 const neverLogged: readonly string[] = ['execute', ...proxyWrites.map(({ type }) => type)];
 const loggedWrites = [...writes, ...systemWrites].filter(
@@ -112,7 +116,7 @@ describe('the state machine of the previous release', function () {
   it("refuses an entry that creates a helpdesk's token with the same failure, which a node does not propose", async () => {
     const rights = { name: 'alice', role: 'helpdesk', prefix: 'shop:', db: null, validMs: null } as const;
     const command: Command = { type: 'create-token', ...rights, ...verifierOf(new Uint8Array(32)) };
-    const node = await openAtVersion(PREVIOUS_VERSION);
+    const node = await openAtVersion(sinceVersion.helpdeskRole - 1);
     assert.equal(node.apply(1, command).ok, false);
     await replay(node.log.entries);
     assert.equal(versionNeededBy(operationCodes[command.type], encodeCommandBody(command)), sinceVersion.helpdeskRole);

@@ -51,7 +51,7 @@ export const installationTests: StressTests = {
     requires: 'LAB',
   },
   upgrade: {
-    does: 'Upgrades from 0.10.0, built in DIR, at versions 9 to 3: holds, catches up, rolls back and switches, under load; also with login records and proxies of both releases, which needs systemd-socket-activate.',
+    does: 'Upgrades from 0.11.0, built in DIR, at versions 10 to 3: holds, catches up, rolls back and switches, under load; also with login records and proxies of both releases, which needs systemd-socket-activate.',
     passesIf:
       'no acknowledged native or Redis write is lost, the replicas agree after every restart, the session stores of both releases share sessions and keep their limits, and new operations are refused until the switch',
     minutes: 15,

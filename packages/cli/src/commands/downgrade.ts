@@ -13,7 +13,7 @@ interface DowngradeOptions extends KeyFileFlags {
 
 export function downgradeCommand(io: Io): Command {
   return newCommand(io, 'downgrade')
-    .description("Checks that release 0.10.0 can run a stopped node's data directory.")
+    .description("Checks that release 0.11.0 can run a stopped node's data directory.")
     .requiredOption('--data <dir>', "the node's data directory", pathOption('--data'))
     .option('--encryption-key-file <file>', "the node's encryption key file", pathOption('--encryption-key-file'))
     .option('--json', 'print the result as JSON')
@@ -27,11 +27,11 @@ async function downgrade(io: Io, options: DowngradeOptions): Promise<void> {
   const outcome = await downgradeNode(stoppedNodeOptions(io, options.data, options));
   if (output.json) output.document({ ...outcome });
   else {
-    // Without --hold-upgrade, release 0.10.0 switches the cluster to state machine version 9.
-    const hold = outcome.machineVersion < 9 ? ', and with --hold-upgrade to stay below version 9' : '';
+    // Without --hold-upgrade, release 0.11.0 switches the cluster to state machine version 10.
+    const hold = outcome.machineVersion < 10 ? ', and with --hold-upgrade to stay below version 10' : '';
     output.hint(
       `Checked ${outcome.sessions} sessions at state machine version ${outcome.machineVersion}; nothing needed to change. ` +
-        `Start this node with release 0.10.0${hold}.`,
+        `Start this node with release 0.11.0${hold}.`,
     );
   }
 }
