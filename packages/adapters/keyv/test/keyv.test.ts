@@ -4,6 +4,7 @@ import { Keyv } from 'keyv';
 import { Keyv as Keyv6 } from 'keyv6';
 import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { SlowClient } from '../../../../test-kit/src/stores/slow-client.ts';
+import { connectedIo } from '../../../cli/test/properties/commands.ts';
 import { throughOutage } from '../../key-store/test/outage.ts';
 import { Keyv5Holdfast, Keyv6Holdfast } from '../src/index.ts';
 import { keyvSuite } from './keyv-suite.ts';
@@ -11,6 +12,23 @@ import { keyvSuite } from './keyv-suite.ts';
 describe('Keyv over three nodes', () => {
   const nodes = useLocalCluster();
   keyvSuite(() => nodes.client);
+
+  it('has no final logouts, as its README says', async () => {
+    const keyv = new Keyv({ store: new Keyv5Holdfast({ client: nodes.client }), namespace: 'logins' });
+    const session = { user: '42', userId: '42' };
+    await keyv.set('session', session);
+    await keyv.delete('session');
+    await keyv.set('session', session);
+    const { exitCode, stdout } = await connectedIo().run([
+      'delete',
+      '--user',
+      '42',
+      '--node',
+      nodes.cluster.addresses.join(),
+    ]);
+    assert.deepEqual([exitCode, stdout], [0, '0\n']);
+    assert.deepEqual(await keyv.get('session'), session);
+  });
 
   it('clears everything, although that takes longer than the timeout', async () => {
     const client = new SlowClient('keyv:keyv:');

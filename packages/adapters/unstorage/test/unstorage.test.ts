@@ -3,12 +3,30 @@ import type { Client } from '@holdfast/client';
 import { createStorage } from 'unstorage';
 import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { SlowClient } from '../../../../test-kit/src/stores/slow-client.ts';
+import { connectedIo } from '../../../cli/test/properties/commands.ts';
 import { holdfastDriver } from '../src/index.ts';
 import { driverSuite } from './driver-suite.ts';
 
 describe('unstorage over three nodes', () => {
   const nodes = useLocalCluster();
   driverSuite(() => nodes.client);
+
+  it('has no final logouts, as its README says', async () => {
+    const storage = createStorage({ driver: holdfastDriver({ client: nodes.client, prefix: 'logins:' }) });
+    const session = { user: '42', userId: '42' };
+    await storage.setItem('session', session);
+    await storage.removeItem('session');
+    await storage.setItem('session', session);
+    const { exitCode, stdout } = await connectedIo().run([
+      'delete',
+      '--user',
+      '42',
+      '--node',
+      nodes.cluster.addresses.join(),
+    ]);
+    assert.deepEqual([exitCode, stdout], [0, '0\n']);
+    assert.deepEqual(await storage.getItem('session'), session);
+  });
 
   it('lists and clears everything, although that takes longer than the timeout', async () => {
     const client = new SlowClient('unstorage:');
