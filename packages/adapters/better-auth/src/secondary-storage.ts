@@ -1,6 +1,7 @@
 import { KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
 import { PendingDeletions } from './pending-deletions.ts';
 import { RateLimits } from './rate-limits.ts';
+import { Sessions } from './sessions.ts';
 
 /** `prefix` defaults to `auth:`. */
 export type SecondaryStorageOptions = KeyStoreOptions;
@@ -25,7 +26,10 @@ export interface HoldfastSecondaryStorage {
    * extend it. While the cluster is unavailable, rate limits are counted per process.
    */
   increment(key: string, ttlSeconds: number): Promise<number>;
-  /** @param ttlSeconds omit for no expiry; zero or a negative value deletes the key */
+  /**
+   * Only a login creates a session. An update of a session that has been deleted is dropped.
+   * @param ttlSeconds omit for no expiry; zero or a negative value deletes the key
+   */
   set(key: string, value: string, ttlSeconds?: number): Promise<void>;
   /** If the deletion of a session fails, this process retries it and treats the session as deleted meanwhile. */
   delete(key: string): Promise<void>;
@@ -52,11 +56,12 @@ const sessionToken = /^[a-z\d]{32}$/i;
  */
 export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSecondaryStorage {
   const store = new KeyStore(options, 'auth:');
+  const sessions = new Sessions(store);
   const limits = new RateLimits(store.environment);
   const signOuts = new PendingDeletions(store.environment, (key) => store.delete(key));
   return {
-    get: async (key) => (signOuts.has(key) ? null : textOf(await store.get(key))),
-    getAndDelete: async (key) => textOf(await store.take(key)),
+    get: async (key) => (signOuts.has(key) ? null : textOf(await sessions.get(key))),
+    getAndDelete: async (key) => textOf((await store.take(key))?.value),
     async increment(key, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
       const count = () => store.increment(key, COUNTER, ttlMs);
@@ -66,7 +71,7 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
     async set(key, value, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
       if (ttlMs !== undefined && ttlMs <= 0) await store.delete(key);
-      else await store.put(key, value, { ttlMs });
+      else await sessions.set(key, value, ttlMs);
     },
     async delete(key) {
       await (sessionToken.test(key) ? signOuts : store).delete(key);
@@ -83,8 +88,7 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
   };
 }
 
-function textOf(found: { readonly value: unknown } | undefined): string | null {
-  if (found === undefined) return null;
-  const { value } = found;
+function textOf(value: unknown): string | null {
+  if (value === undefined) return null;
   return String(typeof value === 'object' && value !== null && COUNTER in value ? value[COUNTER] : value);
 }

@@ -17,6 +17,8 @@ interface PutOptions {
   readonly ttlMs?: number | undefined;
   /** The maximum lifetime from the key's creation. Each put replaces this limit. Default: unlimited. */
   readonly lifetimeMs?: number | undefined;
+  /** A deletion by this user deletes the key. Default: none. */
+  readonly user?: string | undefined;
 }
 
 interface Entry extends PutOptions {
@@ -47,9 +49,20 @@ export class KeyStore {
     this.#deadline = { timeoutMs };
   }
 
-  async get(key: string): Promise<Found | undefined> {
+  /** @param userOf names a value's user. A key that was stored without its user gets it. */
+  async get(key: string, userOf?: (value: unknown) => string | undefined): Promise<Found | undefined> {
     const session = await this.#order.run(key, () => this.client.get(this.#idOf(key), this.#deadline));
+    const user = session?.metadata.user === null ? userOf?.(valueIn(session)) : undefined;
+    if (session !== undefined && user !== undefined) await this.#addUser(session, user);
     return session && this.#found(session);
+  }
+
+  /** The read has succeeded, so a refusal, such as a conflict or a full disk, only leaves this to the next read. */
+  async #addUser({ id, data, metadata }: LoadedSession<unknown>, user: string): Promise<void> {
+    const options = { ...this.#deadline, ...givenOf({ ttlMs: this.leftMsOf(metadata), user }) };
+    await this.client.store(id, data, { ...options, ifRevision: metadata.revision }).catch((error: unknown) => {
+      if (!isRequestError(error)) throw error;
+    });
   }
 
   /** Atomically reads and deletes a key. Only one of several concurrent callers gets the value. */
@@ -63,6 +76,17 @@ export class KeyStore {
     await this.#order.write(key, () => this.#put({ ...options, key, value }, calledAtMs));
   }
 
+  /** Like `put`, but never creates the key. Returns false if it does not exist. */
+  async replace(key: string, value: unknown, options: PutOptions = {}): Promise<boolean> {
+    const { id, data } = this.#recordOf(key, value);
+    const transaction = {
+      guards: [{ type: 'exists', id }],
+      thenDo: [{ type: 'store', id, data, ...givenOf(options) }],
+    } as const;
+    const result = await this.#order.run(key, () => this.client.txn(transaction, this.#deadline).catch(unlessApplied));
+    return result?.succeeded ?? true;
+  }
+
   /** Not atomic: after a failure, some entries may have been written. A negative `ttlMs` deletes the key. */
   async putMany(entries: readonly Entry[]): Promise<void> {
     const calledAtMs = this.environment.monotonicMs();
@@ -73,14 +97,18 @@ export class KeyStore {
     );
   }
 
-  async #put({ key, value, ttlMs, lifetimeMs }: Entry, calledAtMs: number): Promise<void> {
+  async #put({ key, value, ttlMs, lifetimeMs, user }: Entry, calledAtMs: number): Promise<void> {
     // Subtract the time spent queued from the TTL. Only whole seconds count, so short waits leave the TTL exact.
     const waitedMs = Math.floor((this.environment.monotonicMs() - calledAtMs) / 1_000) * 1_000;
-    const options = { ttlMs: ttlMs && waitedMs > 0 ? Math.max(1, ttlMs - waitedMs) : ttlMs, lifetimeMs };
+    const options = { ttlMs: ttlMs && waitedMs > 0 ? Math.max(1, ttlMs - waitedMs) : ttlMs, lifetimeMs, user };
+    const { id, data } = this.#recordOf(key, value);
+    await this.client.store(id, data, { ...this.#deadline, ...givenOf(options) }).catch(unlessApplied);
+  }
+
+  #recordOf(key: string, value: unknown): { readonly id: string; readonly data: unknown } {
     const name = this.#prefix + key;
     const id = idOf(name);
-    const data = isHashed(id) ? { name, value } : value;
-    await this.client.store(id, data, { ...this.#deadline, ...givenOf(options) }).catch(unlessApplied);
+    return { id, data: isHashed(id) ? { name, value } : value };
   }
 
   /**
@@ -141,10 +169,11 @@ export class KeyStore {
     return keys;
   }
 
-  /** Like `keys`, with the values. */
-  async *entries(start = ''): AsyncGenerator<[key: string, Found], void> {
+  /** Like `keys`, with the values. With `user`, it lists only that user's keys. */
+  async *entries(start = '', user?: string): AsyncGenerator<[key: string, Found], void> {
     await this.#order.afterBulkWrites(start);
-    for await (const session of this.client.loadAll(filterOf(this.#prefix + start), this.#deadline)) {
+    const filter = { ...filterOf(this.#prefix + start), ...givenOf({ user }) };
+    for await (const session of this.client.loadAll(filter, this.#deadline)) {
       const key = this.#keyIn(nameOf(session), start);
       if (key !== undefined) yield [key, this.#found(session)];
     }
@@ -231,6 +260,10 @@ function filterOf(start: string): { prefix?: string } {
   return prefix === '' ? {} : { prefix };
 }
 
-function givenOf({ ttlMs, lifetimeMs }: PutOptions): { ttlMs?: number; lifetimeMs?: number } {
-  return { ...(ttlMs === undefined ? {} : { ttlMs }), ...(lifetimeMs === undefined ? {} : { lifetimeMs }) };
+function givenOf({ ttlMs, lifetimeMs, user }: PutOptions): { ttlMs?: number; lifetimeMs?: number; user?: string } {
+  return {
+    ...(ttlMs === undefined ? {} : { ttlMs }),
+    ...(lifetimeMs === undefined ? {} : { lifetimeMs }),
+    ...(user === undefined ? {} : { user }),
+  };
 }
