@@ -1,6 +1,7 @@
 /** Finds the reasons why a user may still be logged in after a deletion by user. */
 import { Selection } from '@holdfast/client/internal';
-import { isRequestError, type ListItem, locate, loginKeyOf } from '@holdfast/protocol';
+import { isRequestError, type ListFilter, type ListItem, locate, loginKeyOf } from '@holdfast/protocol';
+import { BetterAuthKeys } from './better-auth-keys.ts';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 import { definedOf } from './parse.ts';
@@ -18,12 +19,14 @@ interface UserDeletion {
 }
 
 interface Sample {
-  readonly users: Set<string>;
-  readonly groups: SessionGroups;
-  readonly hasUserless: boolean;
-  /** Whether all keys with a user are login records. */
-  readonly hasOnlyRecords: boolean;
+  readonly items: readonly ListItem[];
   readonly isComplete: boolean;
+}
+
+interface MissedSessions {
+  readonly warnings: readonly string[];
+  /** Whether a login remains that is, or may be, this user's. */
+  readonly needsAttention: boolean;
 }
 
 /** Call this before the deletion. The first of the sessions that it will delete. */
@@ -34,38 +37,58 @@ export async function sessionsBefore(client: SessionClient, deletion: UserDeleti
   return page?.items ?? [];
 }
 
-/** @param before the result of `sessionsBefore` */
-export async function missedSessionWarnings(
+/**
+ * @param filter all conditions of the deletion
+ * @param before the result of `sessionsBefore`
+ */
+export async function missedSessions(
   client: SessionClient,
   deletion: UserDeletion,
+  filter: ListFilter,
   before: readonly ListItem[],
-): Promise<string[]> {
+): Promise<MissedSessions> {
   const warnings: string[] = [];
+  let needsAttention = false;
   try {
-    const { users, groups, hasUserless, hasOnlyRecords, isComplete } = await examine(client, deletion);
-    warnings.push(...(await otherSpellings(client, deletion, users)));
-    if (isComplete && !hasUserless) return warnings;
-    for (const item of before) groups.add(item);
-    // If the user had no session, only the other users' sessions show how the application keeps its logins.
-    const mayHavePackage = before.length === 0 ? hasOnlyRecords : before.every(({ id }) => loginKeyOf(id));
-    const verdict = mayHavePackage ? await groups.judge(client, ADVICE_TIMEOUT_MS) : undefined;
-    if (verdict?.hasPackage) {
-      // The other keys of an application with a package need no user.
-      if (deletion.prefix === undefined) warnings.push(...verdict.withoutPackage.map(withoutPackageWarning));
-    } else if (hasUserless) {
-      warnings.push(
-        'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/without-a-package.md',
-      );
-    } else {
-      warnings.push(
-        `the first ${EXAMINED_MAX} sessions all have a user, but the others were not examined. A login without a user would not have been deleted`,
-      );
-    }
+    const { items, isComplete } = await examine(client, deletion);
+    const betterAuth = new BetterAuthKeys(client, [...before, ...items]);
+    warnings.push(...(await betterAuth.survivorWarnings(deletion, filter)));
+    needsAttention = warnings.length > 0;
+    warnings.push(...(await otherSpellings(client, deletion, items)));
+    // Once a survivor is known, the warning that there could be one adds nothing.
+    const others = {
+      items: items.filter((item) => !betterAuth.explains(item)),
+      isComplete: isComplete || needsAttention,
+    };
+    warnings.push(...(await userlessWarnings(client, deletion, others, before)));
   } catch (error) {
     if (!isRequestError(error)) throw error;
     warnings.push(`could not check for sessions that this deletion may have missed (${error.code})`);
   }
-  return warnings;
+  return { warnings, needsAttention };
+}
+
+async function userlessWarnings(
+  client: SessionClient,
+  deletion: UserDeletion,
+  { items, isComplete }: Sample,
+  before: readonly ListItem[],
+): Promise<string[]> {
+  const hasUserless = items.some(({ metadata }) => metadata.user === null);
+  if (isComplete && !hasUserless) return [];
+  const groups = new SessionGroups();
+  for (const item of [...items, ...before]) groups.add(item);
+  // If the user had no session, only the other users' sessions show how the application keeps its logins.
+  const logins = before.length === 0 ? items.filter(({ metadata }) => metadata.user !== null) : before;
+  const verdict = logins.every(({ id }) => loginKeyOf(id)) ? await groups.judge(client, ADVICE_TIMEOUT_MS) : undefined;
+  // The other keys of an application with a package need no user.
+  if (verdict?.hasPackage)
+    return deletion.prefix === undefined ? verdict.withoutPackage.map(withoutPackageWarning) : [];
+  return [
+    hasUserless
+      ? 'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/without-a-package.md'
+      : `the first ${EXAMINED_MAX} sessions all have a user, but the others were not examined. A login without a user would not have been deleted`,
+  ];
 }
 
 function withoutPackageWarning(idPrefix: string): string {
@@ -74,30 +97,27 @@ function withoutPackageWarning(idPrefix: string): string {
 }
 
 async function examine(client: SessionClient, { prefix, db }: UserDeletion): Promise<Sample> {
-  const sample = { users: new Set<string>(), groups: new SessionGroups(), hasUserless: false, hasOnlyRecords: true };
+  const items: ListItem[] = [];
   let examined = 0;
   for await (const item of new Selection(client, definedOf({ prefix }), db).items(call)) {
-    if (++examined > EXAMINED_MAX) return { ...sample, isComplete: false };
-    if (locate(item.id).db === null) continue;
-    const { user } = item.metadata;
-    sample.groups.add(item);
-    if (user === null) sample.hasUserless = true;
-    else {
-      sample.users.add(user);
-      sample.hasOnlyRecords &&= loginKeyOf(item.id) !== undefined;
-    }
+    if (++examined > EXAMINED_MAX) return { items, isComplete: false };
+    if (locate(item.id).db !== null) items.push(item);
   }
-  return { ...sample, isComplete: true };
+  return { items, isComplete: true };
 }
 
 /** Looks up the likely spellings, and those among the examined users. */
-async function otherSpellings(client: SessionClient, deletion: UserDeletion, seen: Set<string>): Promise<string[]> {
+async function otherSpellings(
+  client: SessionClient,
+  deletion: UserDeletion,
+  seen: readonly ListItem[],
+): Promise<string[]> {
   const { user, prefix, db } = deletion;
   const [bare, folded] = [user.trim(), user.trim().toLowerCase()];
   const spellings = new Set([
     ...[bare, folded, bare.toUpperCase(), folded.replace(/^./u, (first) => first.toUpperCase())],
     ...[' ', '\r', '\n'].map((space) => bare + space),
-    ...[...seen].filter((other) => other.trim().toLowerCase() === folded),
+    ...seen.flatMap(({ metadata }) => metadata.user ?? []).filter((other) => other.trim().toLowerCase() === folded),
   ]);
   const warnings: string[] = [];
   for (const other of spellings) {

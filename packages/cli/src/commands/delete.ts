@@ -4,6 +4,7 @@ import { checkCommand, checkQuery, type ListFilter, limits, mistakenTime } from 
 import type { Command } from 'commander';
 import { audited, deletingCommand, type WriteOptions, warnAfterResult, withClient, writeOptions } from '../command.ts';
 import { explainEmptyDeletion } from '../empty-deletion.ts';
+import { ExitWith, exitCodes } from '../exit-codes.ts';
 import {
   type FilterOptions,
   filterByCluster,
@@ -12,7 +13,7 @@ import {
   withFilterOptions,
 } from '../filter-options.ts';
 import type { Io } from '../io.ts';
-import { missedSessionWarnings, sessionsBefore } from '../missed-sessions.ts';
+import { missedSessions, sessionsBefore } from '../missed-sessions.ts';
 import type { Output } from '../output.ts';
 import { usageError } from '../parse.ts';
 import { idOf } from '../session-ids.ts';
@@ -96,8 +97,9 @@ async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Pr
       deleted === 0
         ? [await explainEmptyDeletion({ client, filter, db, otherFlags })]
         : await otherDatabaseWarnings(client, filter, options);
-    if (byUser !== undefined) warnings.push(...(await missedSessionWarnings(client, byUser, before)));
-    warnAfterResult(io, options, warnings);
+    const missed = byUser && (await missedSessions(client, byUser, filter, before));
+    warnAfterResult(io, options, [...warnings, ...(missed?.warnings ?? [])]);
+    if (missed?.needsAttention) throw new ExitWith(exitCodes.needsAttention);
   });
 }
 
