@@ -93,6 +93,21 @@ export class Instance {
     return { cookie, token: found.session.token, user: found.user.id, email: found.user.email };
   }
 
+  /** Makes `act` run just before the instance next writes this session. */
+  beforeWrite({ token }: Login, act: () => Promise<unknown>): { hasRun: boolean } {
+    const { storage } = this;
+    const { set } = storage;
+    const state = { hasRun: false };
+    storage.set = async (key, value, ttl) => {
+      if (key === token && !state.hasRun) {
+        state.hasRun = true;
+        await act();
+      }
+      return set(key, value, ttl);
+    };
+    return state;
+  }
+
   async accepts(login: Login): Promise<boolean> {
     return (await this.call('get-session', login)) !== null;
   }

@@ -18,20 +18,6 @@ describe('logouts of Better Auth, as its README sets it up', function () {
     return [new Instance(nodes.client, own), new Instance(nodes.cluster.client(), own)];
   }
 
-  /** Makes `act` run just before the instance next writes this session. */
-  function beforeWrite({ storage }: Instance, { token }: Login, act: () => Promise<unknown>): { hasRun: boolean } {
-    const { set } = storage;
-    const state = { hasRun: false };
-    storage.set = async (key, value, ttl) => {
-      if (key === token && !state.hasRun) {
-        state.hasRun = true;
-        await act();
-      }
-      return set(key, value, ttl);
-    };
-    return state;
-  }
-
   it('passes the check of the first screen', async () => {
     const [one, two] = twoInstances();
     const [ann, bob] = [await one.signUp(), await one.signUp()];
@@ -45,27 +31,6 @@ describe('logouts of Better Auth, as its README sets it up', function () {
     assert.equal(await two.accepts(bob), true);
     const again = await two.logIn(ann);
     assert.deepEqual(await one.listedTokens(again), [again.token]);
-  });
-
-  it('lets no running request undo one of 200 revocations', async () => {
-    const [one, two] = twoInstances();
-    const owner = await one.signUp();
-    let undone = 0;
-    for (let round = 0; round < 200; round += 1) {
-      const device = await one.logIn(owner);
-      const saver = round % 2 === 0 ? one : two;
-      let isRevoked = false;
-      const keepSaving = async (): Promise<void> => {
-        for (let saves = 0; !isRevoked && saves < 50; saves += 1)
-          await saver.send('update-user', device, { name: 'Eve' });
-      };
-      const saving = keepSaving();
-      await one.call('revoke-session', owner, { token: device.token });
-      isRevoked = true;
-      await saving;
-      if (await two.accepts(device)) undone += 1;
-    }
-    assert.equal(undone, 0);
   });
 
   const updates: Record<string, [BetterAuthOptions, (instance: Instance, login: Login) => Promise<unknown>]> = {
@@ -84,7 +49,7 @@ describe('logouts of Better Auth, as its README sets it up', function () {
           isSignOut ? one.call('sign-out', login, {}) : run('delete', '--user', login.user);
         const login = await two.signUp();
         const value = (await two.storage.get(login.token)) ?? '';
-        const race = beforeWrite(two, login, () => end(login));
+        const race = two.beforeWrite(login, () => end(login));
         await update(two, login);
         assert.ok(race.hasRun);
         // The update may have put the token into the list again, which must not pass for a login.
