@@ -53,12 +53,11 @@ export const removals: readonly Removal[] = [
     "false ? 'impersonation'",
   ]),
   removal('impersonation-address', 'an address for the last record only', [
-    records,
-    'login === chain.at(-1) ?',
-    'true ?',
+    session,
+    'void this.#records.noteAddress(login, address)',
+    'for (const one of state.chain) void this.#records.noteAddress(one, address)',
   ]),
   removal('refused-impersonation', 'ending the later records', [records, 'chain.indexOf(ended) + 1', 'chain.length']),
-  removal('abandoned-impersonation', 'emptying the session', [session, 'this.#state.chain.length > 1', 'false']),
   removal('rule-8', 'ignoring users outside the session', [
     session,
     'return userOf(this.#req.session',

@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { type EventEmitter, once } from 'node:events';
 import { explained, isNetworkFailure, misconfigured, unavailable } from './errors.ts';
 
 /** A standalone or cluster client of node-redis or ioredis. */
@@ -14,13 +14,12 @@ type Attempt = (words: string[], signal: AbortSignal) => Promise<unknown>;
 
 /** Outlasts the proxy's timeout. */
 const TIMEOUT_MS = 10_000;
-const READY_POLL_MS = 20;
 
 interface NodeRedis {
   sendCommand(...words: unknown[]): Promise<unknown>;
 }
 
-interface IoRedis extends NodeRedis {
+interface IoRedis extends NodeRedis, EventEmitter {
   readonly options?: { readonly keyPrefix?: string };
   readonly status: string;
   call(...words: string[]): Promise<unknown>;
@@ -48,10 +47,18 @@ function throughNodeRedis(client: NodeRedis): Attempt {
 function throughIoRedis(client: IoRedis): Attempt {
   // ioredis would add its prefix to the key of a GET, but not to that of a SESSION.CREATE.
   if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
+  /** Fails with the client's next error. All waiting commands share it. */
+  let ready: Promise<unknown> | undefined;
   return async (words, signal) => {
     // This is the state of a client with `lazyConnect`.
     if (client.status === 'wait') await client.connect();
-    while (client.status !== 'ready' && client.status !== 'end') await sleep(READY_POLL_MS, undefined, { signal });
+    if (client.status !== 'ready' && client.status !== 'end') {
+      ready ??= once(client, 'ready').finally(() => {
+        ready = undefined;
+      });
+      await ready;
+      signal.throwIfAborted();
+    }
     return client.call(...words);
   };
 }

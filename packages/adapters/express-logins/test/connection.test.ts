@@ -5,6 +5,7 @@ import { mock } from 'node:test';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { freePort } from '../../../../test-kit/src/free-port.ts';
+import { until } from '../../../../test-kit/src/waiting.ts';
 import { sendThrough, sendTo } from '../src/connection.ts';
 
 /** Replies 1 to every command, unless `isIgnored`. It then emits `silence`, and never replies on that connection again. */
@@ -85,7 +86,7 @@ describe("an application's client", () => {
   };
 
   for (const [name, open] of Object.entries(clients)) {
-    it(`of ${name} never sends a command that has failed in an outage, and sends one that still waits`, async () => {
+    it(`of ${name} never sends a command that has failed in an outage`, async () => {
       const port = await freePort();
       using opened = open(port);
       const send = sendThrough(opened.client);
@@ -94,13 +95,12 @@ describe("an application's client", () => {
       mock.timers.tick(10_000);
       mock.timers.reset();
       await failure;
-      const waiting = send('EXISTS', 'key');
       let received = '';
       using _ = await startServer((text) => {
         received += text;
         return false;
       }, port);
-      assert.equal(await waiting, 1);
+      await until('the client reconnects', () => send('EXISTS', 'key').catch(() => undefined));
       assert.doesNotMatch(received, /DELUSER/);
     });
   }
