@@ -1,12 +1,14 @@
 """What the conformance test cannot see over HTTP. These tests use the stand-in, as an application's own tests would."""
 
 import logging
+import subprocess
+import sys
 from datetime import timedelta
 from threading import Thread
 from unittest import TestCase
 from unittest.mock import patch
 
-from flask import Flask, g, session
+from flask import Blueprint, Flask, flash, g, session
 from flask_login import (
     AnonymousUserMixin,
     FlaskLoginClient,
@@ -130,7 +132,7 @@ class FlaskTest(TestCase):
             if "administrator" in session:
                 login_user(Account(session.pop("administrator")))
 
-        with patch.object(MemoryRecords, "check", return_value=False), self.assertLogs("holdfast_logins"):
+        with patch.object(MemoryRecords, "check", return_value=[False]), self.assertLogs("holdfast_logins"):
             self.assertEqual(self.visit(client, leave), "")
 
     def test_a_login_in_a_remembered_browser_keeps_its_record_with_the_user_function(self):
@@ -144,7 +146,7 @@ class FlaskTest(TestCase):
         self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
         self.app.login_manager.user_loader(lambda name: g.get("tenant") and Account(name))
         client = self.app.test_client(user=Account("ann"))
-        with patch.object(MemoryRecords, "check", return_value=False), self.assertLogs("holdfast_logins"):
+        with patch.object(MemoryRecords, "check", return_value=[False]), self.assertLogs("holdfast_logins"):
             self.assertEqual(self.visit(client, lambda: setattr(g, "tenant", "north")), "")
 
     def test_start_takes_the_user_that_was_logged_in(self):
@@ -252,7 +254,10 @@ class FlaskTest(TestCase):
 
     def test_a_failed_renewal_does_not_fail_the_page(self):
         client = self.logged_in("ann")
-        with patch.object(MemoryRecords, "check", side_effect=[True, ServerError]), self.assertLogs("holdfast_logins"):
+        with (
+            patch.object(MemoryRecords, "check", side_effect=[[True], ServerError]),
+            self.assertLogs("holdfast_logins"),
+        ):
             self.assertEqual(self.visit(client, lambda: session.update(_holdfast_renewed=0)), "ann")
 
     def test_the_user_function_runs_after_the_application_has_found_its_tenant(self):
@@ -270,7 +275,7 @@ class FlaskTest(TestCase):
     def test_a_page_costs_one_check_with_the_user_function(self):
         self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
         client = self.logged_in("ann", remember=True)
-        with patch.object(MemoryRecords, "check", return_value=True) as check:
+        with patch.object(MemoryRecords, "check", return_value=[True]) as check:
             self.assertEqual(self.visit(client), "ann")
         self.assertEqual(check.call_count, 1)
 
@@ -293,10 +298,84 @@ class FlaskTest(TestCase):
                 self.assertEqual(self.visit(client, lambda: login_user(Account("ann"))), "failed None")
                 self.assertEqual(self.visit(client), "")
 
-    def test_the_transition_runs_once(self):
-        def run(users):
-            return self.app.test_cli_runner().invoke(args="holdfast transition --days 1 -", input=users).output
+    def test_a_login_in_a_made_up_request_is_a_machine(self):
+        self.app.config["HOLDFAST_LIMIT"] = 1
+        laptop = self.logged_in("ann")
+        self.visit(laptop)
+        for _ in range(3):
+            with self.app.test_request_context():
+                login_user(Account("ann"))
+                cookie = self.app.session_interface.get_signing_serializer(self.app).dumps(dict(session))
+            renderer = self.app.test_client()
+            renderer.set_cookie("session", cookie)
+            self.assertEqual(self.visit(renderer), "ann")
+        self.assertEqual(self.visit(laptop), "ann")
+        with self.app.app_context():
+            self.assertEqual([(one.is_machine, one.count) for one in logins.devices_of("ann")], [(False, 1), (True, 3)])
 
-        self.assertIn("no users", run(""))
-        self.assertIn("Created 2", run("ann\r\n\nbob\n"))
-        self.assertIn("already run", run("ann\n"))
+    def test_a_login_in_the_handshake_of_a_websocket_is_no_machine(self):
+        with self.app.test_request_context(headers={"Upgrade": "websocket"}):
+            login_user(Account("ann"))
+            self.assertFalse(logins.devices()[0].is_machine)
+
+    def test_a_view_named_static_is_checked(self):
+        pages = Blueprint("pages", __name__)
+        pages.add_url_rule("/terms", "static", lambda: session.get("_user_id", ""))
+        self.app.register_blueprint(pages)
+        client = self.logged_in("ann")
+        self.end_all("ann")
+        self.assertEqual(client.get("/terms").text, "")
+
+    def impersonating(self):
+        desk = self.logged_in("admin")
+        self.visit(desk, lambda: (session.update(administrator="admin"), login_user(Account("ann"))))
+        return desk
+
+    def fields(self, client):
+        with client.session_transaction() as stored:
+            return {name for name in stored if name == "_flashes" or not name.startswith("_")}
+
+    def test_an_impersonation_that_ends_without_a_return_leaves_only_the_flash_and_the_new_login(self):
+        def log_in(name):
+            session["token"] = name
+            login_user(Account(name))
+            logins.start(is_authenticated=True)
+
+        for name, (end, user, kept) in {
+            "logout": (logout_user, "", set()),
+            "anonymous": (lambda: login_user(AnonymousUserMixin(), force=True), "", set()),
+            "another user": (lambda: log_in("bob"), "bob", {"token"}),
+            "the target": (lambda: log_in("ann"), "ann", {"token"}),
+            "a return": (lambda: login_user(Account("admin")), "admin", {"administrator"}),
+        }.items():
+            with self.subTest(name):
+                desk = self.impersonating()
+                self.visit(desk, lambda: flash("Saved"))
+                self.visit(desk, end)
+                self.assertEqual((self.visit(desk), self.fields(desk)), (user, {"_flashes", *kept}))
+
+    def test_an_ordinary_logout_or_change_of_user_keeps_the_session(self):
+        for end in (logout_user, lambda: (login_user(Account("bob")), logins.start(is_authenticated=True))):
+            client = self.logged_in("ann")
+            self.visit(client, lambda: session.update(cart="book"))
+            self.visit(client, end)
+            self.assertEqual(self.fields(client), {"cart"})
+
+    def test_strong_session_protection_leaves_no_way_back_to_the_administrator(self):
+        self.app.config["SESSION_PROTECTION"] = "strong"
+        desk = self.impersonating()
+        desk.environ_base["HTTP_USER_AGENT"] = "another browser"
+        self.assertEqual(self.visit(desk), "")
+        self.visit(desk, lambda: self.assertNotIn("administrator", session))
+
+    def test_a_logout_ends_the_record_although_the_account_is_not_found(self):
+        self.app.config["HOLDFAST_USER"] = lambda user: f"north:{user.id}"
+        client = self.logged_in("ann")
+        self.vanished.add("ann")
+        self.visit(client, logout_user)
+        self.assertEqual(self.end_all(Account("ann")), 0)
+
+    def test_a_missing_flask_login_is_named(self):
+        program = "import sys; sys.modules['flask_login'] = None; import holdfast_logins.flask"
+        result = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)  # noqa: S603
+        self.assertRegex(result.stderr, "Flask-Login.*pip install flask-login")

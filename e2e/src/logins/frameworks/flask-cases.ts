@@ -41,6 +41,32 @@ export async function passwordForm(site: Site): Promise<void> {
   assert.equal(await devices.rows('this device').count(), 1, 'the page did not return to the list');
 }
 
+/** A user without a password confirms her login at her provider. */
+export async function singleSignOnForm(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const name = `ann-${crypto.randomUUID()}`;
+  const [laptop, phone] = [new Browser(), new Browser()];
+  for (const browser of [laptop, phone]) await first.call(browser, `sso/${name}`);
+  await first.call(laptop, 'age');
+  const endOthers = async (): Promise<string | undefined> => {
+    const token = /name="csrf_token"[^>]* value="([^"]+)"/.exec((await first.call(laptop, 'devices')).body)?.[1] ?? '';
+    return (await laptop.fetch(`${first.origin}/devices`, { csrf_token: token, device: 'others' })).location;
+  };
+  const provider = (await endOthers()) ?? assert.fail('the page asked for a password');
+  assert.equal(await first.user(phone), name, 'a device ended before the provider was asked');
+  assert.equal((await laptop.fetch(first.origin + provider)).location, '/devices');
+  await endOthers();
+  assert.deepEqual([await first.user(laptop), await first.user(phone)], [name, null]);
+}
+
+/** A reverse proxy appends the real address to the header that the client has sent. */
+export async function chosenAddress(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const browser = new Browser({ 'x-forwarded-for': '198.51.100.6, 192.0.2.7' });
+  const [device] = await first.list(await first.logIn(await first.register(), {}, browser));
+  assert.deepEqual(device?.addresses, ['192.0.2.7']);
+}
+
 /** The manual's page refuses forged forms, but must not demand its token from the application's other routes. */
 export async function pageProtectsOnlyItself(site: Site): Promise<void> {
   const [first] = await site.pair();

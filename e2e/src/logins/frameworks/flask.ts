@@ -5,16 +5,21 @@ import type { Removal } from '../framework.ts';
 import {
   anonymousLogin,
   changedId,
+  chosenAddress,
   expiryFollowsCookie,
   inactiveLogin,
   lateUser,
   pageProtectsOnlyItself,
   passwordForm,
+  singleSignOnForm,
 } from './flask-cases.ts';
+import { firstScreen, tenantsByBind } from './flask-first-screen.ts';
 import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
 
 const inRequests = (name: string, what: string, from: string, to: string): Removal =>
   removal(name, what, '_flask/requests.py', from, to);
+const inState = (name: string, what: string, from: string, to: string): Removal =>
+  removal(name, what, '_flask/state.py', from, to);
 const inExtension = (name: string, what: string, from: string, to: string): Removal =>
   removal(name, what, 'flask.py', from, to);
 
@@ -25,6 +30,7 @@ const flask: Variant = {
     'recipe.py': ['flask-client', 'flask'],
     'logins.py': ['flask-logins', 'flask-devices'],
     'authenticated.py': ['flask-authenticated'],
+    'reverse_proxy.py': ['flask-reverse-proxy'],
     'tenants.py': ['flask-tenants'],
     'devices.html': ['flask-devices-template'],
   },
@@ -40,6 +46,10 @@ const flask: Variant = {
     return [...pythonShop('flask', installedIn(workspace)), 'holdfast', 'transition', ...options, 'users.txt'];
   },
   ownCases: {
+    'first-screen': { run: firstScreen },
+    'bind-tenants': { run: tenantsByBind },
+    'single-sign-on-form': { run: singleSignOnForm },
+    'chosen-address': { run: chosenAddress },
     'anonymous-login': { run: anonymousLogin },
     'changed-id': { run: changedId },
     'inactive-login': { run: inactiveLogin },
@@ -60,8 +70,8 @@ export const flaskVariants: Readonly<Record<string, Variant>> = {
     keptByFramework: { 'rule-17': 'a view records its login before it returns the response' },
     removals: [
       inRequests('rule-1', 'the record of a repeated login', '            state.login,\n', '            None,\n'),
-      inRequests('rule-2', 'a new ID for a secret', 'set()):\n        _change_session_id()', 'set()):\n        pass'),
-      inRequests(
+      inState('rule-2', 'a new ID for a secret', 'set()):\n        change_session_id()', 'set()):\n        pass'),
+      inState(
         'rule-2',
         'an empty session after a refusal',
         '    session.clear()\n',
@@ -71,29 +81,41 @@ export const flaskVariants: Readonly<Record<string, Variant>> = {
       inRequests(
         'rule-4',
         'an anonymous request after a refusal',
-        '_refuse()\n            return False',
+        'refuse()\n            return False',
         'raise NotLoggedInError',
       ),
       inExtension('rule-5', 'a record for start', 'requests.start_login(is_authenticated=is_authenticated)', 'pass'),
-      inRequests('logout', 'the end of the record', 'get_logins().end(state.login)', 'None'),
+      inRequests('logout', 'the end of the record', 'get_logins().end(login)', 'None'),
       inRequests(
         'rule-8',
         'an exception for tokens',
         'app.after_request(',
         'flask_login.user_loaded_from_request.connect(lambda _, user: flask_login.login_user(user), app, False)\n    app.after_request(',
       ),
-      inRequests('rule-9', 'an anonymous error page', '        _forget_user()\n        raise', '        raise'),
-      inRequests('rule-12', 'a check when the user is loaded', 'flask_login.user_accessed.connect(_admit, app)', ''),
+      inState('rule-9', 'an anonymous error page', '        forget_user()\n        raise', '        raise'),
+      inRequests(
+        'rule-12',
+        'a check when the user is loaded',
+        'flask_login.user_accessed.connect(_on_user_accessed, app)',
+        '',
+      ),
       inRequests('rule-14', "the application's word", 'is_authenticated=is_authenticated,', ''),
       inExtension('rule-15', 'the function for IDs', ', "USER", ', ', "NONE", '),
-      inExtension('rule-16', 'the end of all records', 'get_logins().end_all(require_user(user), reason)', '0'),
+      inExtension('rule-16', 'the end of all records', 'get_logins().end_all(requests.user_for(user), reason)', '0'),
       inRequests('machine', 'the mark', 'is_machine=state.is_machine,', ''),
       inRequests(
         'anonymous-login',
         'the test for a user',
-        'if _has_user():\n        start_login',
+        'if has_user():\n        start_login',
         'if True:\n        start_login',
       ),
+      inRequests(
+        'abandoned-impersonation',
+        'an empty session after a logout',
+        'if login.is_impersonation:',
+        'if False:',
+      ),
+      removal('bind-tenants', "the tenant's database", '_flask/users.py', 'place_of_account(account))', '"")'),
       ...coreRemovals,
     ],
   },

@@ -7,14 +7,13 @@ from pathlib import Path
 from types import SimpleNamespace
 from urllib.request import urlopen
 
-from flask import Flask, flash, get_flashed_messages, jsonify, request, session
+from flask import Flask, flash, get_flashed_messages, jsonify, redirect, request, session
 from flask.cli import FlaskGroup
 from flask.globals import request_ctx
 from flask_login import AnonymousUserMixin, LoginManager, UserMixin, confirm_login, current_user, login_user, logout_user
 from redis import RedisCluster
 from redis_lock import Lock
 from werkzeug.exceptions import HTTPException
-from werkzeug.middleware.proxy_fix import ProxyFix
 
 env = os.environ.get
 basicConfig(level=INFO)
@@ -25,8 +24,9 @@ else:
     exec(Path("recipe.py").read_text(), manual)
 app = manual["app"]
 app.secret_key, app.template_folder = "keyboard cat", os.getcwd()
-app.wsgi_app = ProxyFix(app.wsgi_app)
-if not env("SHARED"):
+if env("SHARED"):
+    exec(Path("reverse_proxy.py").read_text(), manual)
+else:
     app.config["PERMANENT_SESSION_LIFETIME"] = int(env("LIFETIME_S"))
 refusals = ()
 if env("LOGINS_URL"):
@@ -52,6 +52,10 @@ class Account(UserMixin):
     @property
     def is_active(self):
         return self.id != "inactive"
+
+    @property
+    def has_password(self):
+        return self.password_file.exists()
 
     @property
     def password_file(self):
@@ -91,7 +95,7 @@ app.wsgi_app = serve_outside
 
 
 def log_in_authenticated(name, remember=False):
-    if env("LOGINS_URL") and not env("PREVIOUS"):
+    if env("LOGINS_URL"):
         names = {"logins": logins, "login_user": login_user, "user": Account(name), "remember": remember}
         exec(Path("authenticated.py").read_text(), names)
     else:
@@ -104,13 +108,13 @@ def describe(device):
         "label": device.name,
         "agent": device.agent,
         "address": device.address,
-        "addresses": getattr(device, "addresses", ()),
+        "addresses": device.addresses,
         "createdMs": round(device.created_at.timestamp() * 1000),
         "lastUsedMs": round(device.last_used_at.timestamp() * 1000),
         "isCurrent": device.is_current,
-        "isPending": getattr(device, "is_pending", False),
-        "isMachine": getattr(device, "is_machine", False),
-        "count": getattr(device, "count", 1),
+        "isPending": device.is_pending,
+        "isMachine": device.is_machine,
+        "count": device.count,
     }
 
 
@@ -130,6 +134,13 @@ def fail(error):
     # Flask has no session if it could not be read.
     user = None if request_ctx._session is None else current_user.get_id()
     return {"user": user, "error": str(error)}, 500
+
+
+@app.get("/provider")
+def single_sign_on():
+    """Stands for the round trip through a provider, which verifies the same user again."""
+    log_in_authenticated(current_user.id)
+    return redirect(request.args["next"])
 
 
 @app.post("/api")

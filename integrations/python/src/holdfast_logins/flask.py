@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
+from importlib.util import find_spec
 from threading import RLock
 from typing import Any, TextIO
 
+if not find_spec("flask_login"):
+    raise ModuleNotFoundError(
+        "Holdfast's package for Flask follows the logins of Flask-Login, which is not installed. "
+        "Run `pip install flask-login`, and log your users in with it.",
+        name="flask_login",
+    )
+
 import click
-from flask import Flask, session
+from flask import Flask
 from flask.cli import AppGroup
 
 from ._devices import Device
-from ._errors import ConfigurationError, LoginsError, NotLoggedInError
+from ._errors import ConfigurationError, LoginsError
 from ._flask import requests, security
-from ._flask.users import EXTENSION, find_user, get_logins, login_manager, require_user
+from ._flask.state import drop_login, refusing, request_state
+from ._flask.user_list import read_users
+from ._flask.users import EXTENSION, get_logins, in_any_request, login_manager
 from ._logins import Logins
 
 __all__ = ["HoldfastLogins"]
@@ -39,16 +49,14 @@ class HoldfastLogins:
         Records a login that the application has written into the session without `login_user()`. After any login,
         `is_authenticated` says that this request has presented the user's credentials, so it is no impersonation.
         """
-        if session.get("_user_id") is None:
-            raise NotLoggedInError("Put the user's ID into the session before calling start().")
         requests.start_login(is_authenticated=is_authenticated)
 
     def mark_as_machine(self) -> None:
         """Keeps this request's login outside the limit of devices. Call it before `login_user()`."""
-        state = requests.request_state()
+        state = request_state()
         if state.login and state.login.claims[0].is_new and not state.is_machine:
             raise LoginsError("The login is already recorded. Call mark_as_machine() before login_user().")
-        state.is_machine = True
+        state.is_marked_as_machine = True
 
     def devices(self) -> list[Device]:
         """Lists the current user's devices, oldest first."""
@@ -57,16 +65,16 @@ class HoldfastLogins:
 
     def devices_of(self, user: Any) -> list[Device]:
         """Lists the devices of any user, given as an object or by its `get_id()`. It needs no request."""
-        return get_logins().devices(require_user(user), None)
+        return get_logins().devices(requests.user_for(user), None)
 
     def end_device(self, device_id: str) -> bool:
         """Logs out one of the current user's devices. Returns False if the user has none with this ID."""
         login, logins = requests.current_login(), get_logins()
         logins.require_recent(login)
-        with requests.refusing():
+        with refusing():
             is_ended = logins.end_device(login, device_id)
         if is_ended and logins.is_current(login, device_id):
-            requests.drop_login()
+            drop_login()
         return is_ended
 
     def end_other_devices(self, *, reason: str = "other-device") -> int:
@@ -77,7 +85,7 @@ class HoldfastLogins:
 
     def end_all_devices(self, user: Any, *, reason: str = "application") -> int:
         """Logs out any user, given as an object or by its `get_id()`, and counts the logins. It needs no request."""
-        return get_logins().end_all(require_user(user), reason)
+        return get_logins().end_all(requests.user_for(user), reason)
 
 
 def _configure(app: Flask) -> Logins:
@@ -99,15 +107,13 @@ class _LazyLogins:
         with self._lock:
             if self._logins is None:
                 login_manager()
-                # A log's filter may ask for `current_user` during the warnings below, which calls this again.
+                # A log's filter may ask for `current_user` during the warning below, which calls this again.
                 self._logins = logins = _configure(self._app)
                 try:
                     logins.guard_stand_in(is_testing=self._app.testing, is_debug=self._app.debug)
                 except ConfigurationError:
                     self._logins = None
                     raise
-                security.connect(self._app)
-                security.report_missing_user_function(self._app, logins)
             return self._logins
 
 
@@ -116,17 +122,17 @@ _commands = AppGroup("holdfast", help="Manage login records.")
 
 @_commands.command("transition")
 @click.option("--days", type=float, required=True, help="How long the earlier logins stay valid.")
-@click.option("--tenant", help="The tenant whose users these are. Each tenant has a transition of its own.")
+@click.option("--tenant", help="With HOLDFAST_USER, the tenant whose users these are.")
 @click.argument("users", type=click.File(encoding="utf-8-sig"))
 def _transition(days: float, tenant: str | None, users: TextIO) -> None:
     """Keep the logins from before this package valid.
 
-    USERS is a file with one result of get_id() on each line, or - for standard input. Run this once, before the
+    USERS is a CSV file with the get_id() of each account, or - for standard input. Run this once, before the
     deployment.
     """
-    found = map(find_user, filter(None, map(str.strip, users)))
     try:
-        count = get_logins().create_transition(filter(None, found), days * 86_400, tenant)
+        with in_any_request():
+            count = get_logins().create_transition(read_users(users), days * 86_400, tenant)
     except LoginsError as error:
         raise click.ClickException(str(error)) from error
     click.echo(f"Created {count} transition records.")

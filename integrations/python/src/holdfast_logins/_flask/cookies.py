@@ -38,10 +38,10 @@ def remembered_id() -> str | None:
     return flask_login.decode_cookie(cookie) or None
 
 
-def remembered_login(user: str) -> Login | None:
+def remembered_login() -> Login | None:
     cookie = request.cookies.get(_cookie_name())
     try:
-        return Login.load(_signer().loads(cookie), user) if cookie else None
+        return Login.parse(_signer().loads(cookie)) if cookie else None
     except BadData:
         return None
 

@@ -48,7 +48,7 @@ def follow_session(login: Login, has_kept_expiry: bool) -> None:
             get_logins().check(login, keeps_expiry=False)
         except ServerError as error:
             # The view has already done its work, and the session's next change tries again.
-            logger.warning("Could not renew a login of user %r: %s", login.user, error)
+            logger.warning("Could not renew a login of user %r: %s", login.user.id, error)
             return
     if not is_renewed_by_every_request():
         session[RENEWED_FIELD] = time.time()

@@ -3,31 +3,29 @@
 from __future__ import annotations
 
 import sys
-from contextlib import suppress
 from typing import Any
 
-from flask import Flask, has_request_context, request, session
+from flask import Flask, appcontext_pushed, request
 
-from .._errors import NotLoggedInError, ServerError
-from .._logins import Logins, logger
-from .requests import end_other_logins, request_state, start_login
-from .users import get_logins, require_user
+from . import passwords
+from .requests import start_login
+from .users import user_of
 
 
 def connect(app: Flask) -> None:
-    """Does nothing unless the application has imported Flask-Security, and nothing more the second time."""
+    # The application may import Flask-Security later.
+    appcontext_pushed.connect(_connect_if_imported, app)
+    _connect_if_imported(app)
+
+
+def _connect_if_imported(app: Flask) -> None:
+    """Does nothing more the second time."""
     if signals := sys.modules.get("flask_security.signals"):
         signals.user_authenticated.connect(_on_authenticated, app)
         signals.password_changed.connect(_on_new_password, app)
         signals.password_reset.connect(_on_new_password, app)
-
-
-def report_missing_user_function(app: Flask, logins: Logins) -> None:
-    if "security" in app.extensions and "flask_security" in sys.modules and not logins.has_user_function:
-        logger.warning(
-            "Flask-Security gives a user a new ID with each password, so Holdfast cannot follow an account. "
-            "Set HOLDFAST_USER to a function that returns a lasting ID, such as `lambda user: user.id`."
-        )
+        if "sqlalchemy.orm" in sys.modules:
+            passwords.follow_commits()
 
 
 def _on_authenticated(app: Flask, user: Any, **_: object) -> None:
@@ -37,16 +35,6 @@ def _on_authenticated(app: Flask, user: Any, **_: object) -> None:
 
 
 def _on_new_password(app: Flask, user: Any, **_: object) -> None:
-    """Flask-Security has ended the other logins itself, so this only clears the list, and a failure is logged."""
-    if not get_logins().has_user_function:
-        return
-    lasting_id = require_user(user)
-    login = request_state().login if has_request_context() else None
-    try:
-        if login and login.user == lasting_id and session.get("_user_id") == user.get_id():
-            with suppress(NotLoggedInError):
-                end_other_logins(login, "password-change")
-                return
-        get_logins().end_all(lasting_id, "password-change")
-    except ServerError as error:
-        logger.warning("Could not end the records of user %r after a new password: %s", lasting_id, error)
+    """Serves the datastores other than SQLAlchemy's, which have saved the password by now."""
+    if not passwords.is_model(user):
+        passwords.clear_list(user_of(user, user.get_id()), user.get_id())

@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import sys
-from contextlib import nullcontext
+from collections.abc import Callable
+from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
-from flask import current_app, g, has_request_context, session
-from werkzeug.local import LocalProxy
+from flask import current_app, has_request_context, request
 
 from .._errors import ConfigurationError, LoginsError
-from .._login import user_id
+from .._login import User, user_id
 from .._logins import Logins
+from .binds import chooses_binds, database, place_of_account, place_of_any_account
 
 EXTENSION = "holdfast_logins"
+# The request's attribute for the accounts that the check has loaded.
+LOADED = "holdfast_accounts"
 
 
 def get_logins() -> Logins:
@@ -35,6 +38,31 @@ def load_account(framework_id: object) -> Any:
     return loader(user_id(framework_id)) if loader else None
 
 
+class _ReusingLoader:
+    """A `user_loader` that first takes what the check has just loaded, so that the check costs no query."""
+
+    def __init__(self, loader: Callable[[Any], Any]) -> None:
+        self._loader = loader
+
+    def __call__(self, framework_id: Any) -> Any:
+        loaded = getattr(request, LOADED, {}) if has_request_context() else {}
+        return loaded.pop(framework_id) if framework_id in loaded else self._loader(framework_id)
+
+
+def load_for_flask_login(framework_id: object) -> Any:
+    """Loads the account that Flask-Login is about to ask for."""
+    manager = login_manager()
+    if manager._user_callback and not isinstance(manager._user_callback, _ReusingLoader):
+        manager.user_loader(_ReusingLoader(manager._user_callback))
+    account = vars(request).setdefault(LOADED, {})[framework_id] = load_account(framework_id)
+    return account
+
+
+def in_any_request() -> AbstractContextManager[Any]:
+    """In a job or command, the user_loader may still expect a request. That of Flask-Security reads the session."""
+    return nullcontext() if has_request_context() else current_app.test_request_context()
+
+
 def flush_new_account(account: object) -> None:
     """A registration can log its user in before SQLAlchemy has inserted the row, and so before the user has an ID."""
     sqlalchemy = sys.modules.get("sqlalchemy")
@@ -43,29 +71,32 @@ def flush_new_account(account: object) -> None:
         state.session.flush()
 
 
-def find_user(framework_id: object) -> str | None:
-    """The ID in records, for a result of `get_id()`. It is None if HOLDFAST_USER needs an account that is gone."""
+def needs_accounts() -> bool:
+    """Whether only the account, and not its `get_id()`, tells whose records a login has."""
+    return get_logins().has_user_function or database() is not None
+
+
+def user_of(account: object, framework_id: object) -> User:
     logins = get_logins()
-    if not logins.has_user_function:
-        return user_id(framework_id)
-    # In a job or command, the user_loader may still expect a request. That of Flask-Security reads the session.
-    with nullcontext() if has_request_context() else current_app.test_request_context():
-        account = load_account(framework_id)
-        return None if account is None else logins.user_of(account, framework_id)
+    return logins.user_of(account, framework_id, "" if logins.has_user_function else place_of_account(account))
 
 
-def _framework_id(user: Any) -> object:
-    """The current user's records carry the session's ID, even if `get_id()` now returns another."""
-    account = user._get_current_object() if isinstance(user, LocalProxy) else user
-    is_current = has_request_context() and account is g.get("_login_user")
-    return (is_current and session.get("_user_id")) or user.get_id()
+def find_user(framework_id: object, load: Callable[[object], Any] = load_account) -> User | None:
+    """The user of the records, for a result of `get_id()`. It is None if that needs an account that is gone."""
+    if not needs_accounts():
+        return User(user_id(framework_id))
+    with in_any_request():
+        account = load(framework_id)
+        return None if account is None else user_of(account, framework_id)
 
 
-def require_user(user: Any) -> str:
-    """The ID in records, for Flask-Login's user or the result of its `get_id()`."""
-    if hasattr(user, "get_id"):
-        return get_logins().user_of(user, _framework_id(user))
-    found = find_user(user)
-    if found is None:
-        raise LoginsError(f"HOLDFAST_USER needs the account with the ID {user!r}, but the user_loader finds none.")
-    return found
+def require_user(framework_id: object) -> User:
+    """Like `find_user`, but the account need not exist if its ID is enough."""
+    has_function = get_logins().has_user_function
+    if (has_function or chooses_binds()) and (found := find_user(framework_id)):
+        return found
+    if has_function:
+        raise LoginsError(
+            f"HOLDFAST_USER needs the account with the ID {framework_id!r}, but the user_loader finds none."
+        )
+    return User(user_id(framework_id), place_of_any_account())
