@@ -8,7 +8,7 @@ import { debianSuite } from './debian-suite.ts';
 const frameworks =
   `composer php-cli php-laravel-framework php-mockery php-predis php-redis php-sqlite3 php-symfony-browser-kit
   php-symfony-framework-bundle php-symfony-security-bundle php-symfony-security-csrf php-symfony-twig-bundle
-  php-symfony-yaml php-zip phpunit`.split(/\s+/);
+  php-symfony-yaml php-zip phpunit php-doctrine-orm php-symfony-doctrine-bridge`.split(/\s+/);
 
 export interface PhpSuite {
   /** Is quick the second time. Resolves to a reason if it cannot. */

@@ -46,7 +46,7 @@ const declarations: readonly Declaration[] = [
   ['laravel command', 'php/laravel/src/TransitionCommand.php', phpCommand],
   ['symfony package', 'php/symfony/composer.json', composerName],
   ['symfony call', 'php/symfony/src/Logins.php', phpMethods],
-  ['symfony call', 'php/symfony/src/Logins.php', /public function (\w+)\(.*\): (?:FirewallLogins|int)/g],
+  ['symfony call', 'php/symfony/src/Logins.php', /public function (\w+)\((?:mixed \$user|.*: FirewallLogins$)/gm],
   ['symfony setting', 'php/symfony/src/HoldfastSymfonyBundle.php', /\$options->\w+Node\('(\w+)'/g],
   ['symfony setting sessions', 'php/symfony/src/HoldfastSymfonyBundle.php', /\$sessions->\w+Node\('(\w+)'/g],
   ['symfony command', 'php/symfony/src/TransitionCommand.php', phpCommand],

@@ -94,6 +94,24 @@ export async function changedPassword(site: Site): Promise<void> {
     assert.equal(await lettersOf(site, account), left, `the records of ${name} after a change of the password`);
     assert.equal(await first.user(laptop), left ? account.name : null);
   }
+
+  const ann = await first.register();
+  const [, laptop] = [await first.addDevice(ann), await first.addDevice(ann)];
+  const own = (await first.list(laptop)).find(({ isCurrent }) => isCurrent) ?? assert.fail();
+  await first.call(laptop, 'password/another-secret', { end: own.id });
+  assert.equal(await lettersOf(site, ann), '', 'a request that had ended its own device changed the password');
+}
+
+/** A job's logins must not count toward the limit, nor depend on each other. */
+export async function madeUpRequests(site: Site, suite: PhpSuite): Promise<void> {
+  const [first] = await site.pair();
+  const [ann, bob] = [await first.register(), await first.register('bob')];
+  const { code, stdout, stderr } = await first.run(suite.php(phpProgram('symfony'), 'shop:report', ann.name, bob.name));
+  assert.equal(code, 0, stdout + stderr);
+  for (const account of [ann, bob]) {
+    const kinds = (await first.listOf(account)).map(({ id, isMachine }) => [id[0], isMachine]);
+    assert.deepEqual(kinds, [['d', true]]);
+  }
 }
 
 export async function fosUser(site: Site): Promise<void> {
@@ -156,5 +174,9 @@ export async function startup(site: Site, suite: PhpSuite): Promise<void> {
     assert.match(stdout + stderr, /holdfast\.user must name a service/);
   }
   await rm(settings);
-  assert.match((await build('TENANT_BUNDLE=1')).stderr, /ShopMultiTenancyBundle is installed, but holdfast\.user/);
+  const withTenants = await build('TENANT_BUNDLE=1');
+  assert.notEqual(withTenants.code, 0, 'the bundle starts although it cannot tell tenants apart');
+  assert.match(withTenants.stdout + withTenants.stderr, /ShopMultiTenancyBundle is installed.*holdfast\.user/s);
+  await writeFile(settings, 'holdfast: { user: LastingId }');
+  assert.equal((await build('TENANT_BUNDLE=1')).code, 0, 'the bundle does not start with the function');
 }

@@ -36,6 +36,7 @@ export async function impersonation(site: Site): Promise<void> {
       assert.ok(!desk.cookies.has('REMEMBERME'), `${what} is remembered`);
       await site.redis.del(await adminKeys(site, admin));
       await site.assertOut(desk, `${what} outlived its administrator`);
+      assert.equal(await lettersOf(site, ann), '', `${what} stayed listed after its refusal`);
       assert.equal(await userIn(first, 'admin', desk), null, `the administrator of ${what} is still logged in`);
     }
   }
@@ -123,7 +124,71 @@ export async function endings(site: Site): Promise<void> {
   }
 }
 
-/** 0.10.0 checks only the impersonation's own record, and must keep the session's field for the other one. */
+/** `forum` reaches the provider of `main` through a chain. */
+export async function devicesOfOneKind(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const idsOf = async (browser: Browser) => (await first.list(browser)).map(({ id }) => id);
+  const endings: Record<string, (ann: Account, thiefsId: string) => string> = {
+    'ending it': (_, thiefsId) => `end/${thiefsId}`,
+    'ending the others': () => 'others',
+    'a password change': () => 'password/another-secret',
+    'ending all': (ann) => `end-all/${ann.id}`,
+  };
+  for (const [how, routeOf] of Object.entries(endings)) {
+    const ann = await first.register();
+    const [laptop, thief] = [await first.addDevice(ann), new Browser()];
+    await logInAsAdmin(first, ann);
+    const [own] = await idsOf(laptop);
+    await first.call(thief, 'forum/login', { _username: ann.name, _password: PASSWORD });
+    const listed = (await idsOf(laptop)).filter((id) => id !== own);
+    assert.equal(listed.length, 1, 'the list must have the login in `forum`, and not that of another kind of user');
+    assert.equal((await first.listOf(ann)).length, 2, "another user's list omits a firewall");
+    await second.call(laptop, routeOf(ann, listed[0] ?? ''));
+    assert.equal(await lettersOf(site, ann, `${site.prefix}forum:`), '', `a record in \`forum\` outlived ${how}`);
+    assert.equal(await userIn(first, 'forum', thief), null, `a login in \`forum\` outlived ${how}`);
+    assert.equal((await adminKeys(site, ann)).length, 1, `${how} reached another kind of user`);
+    assert.equal(await first.user(laptop), how === 'ending all' ? null : ann.name, `this device after ${how}`);
+  }
+
+  const ann = await first.register();
+  const laptop = await first.addDevice(ann);
+  await first.call(laptop, `become/${ann.name}`, { firewall: 'forum' });
+  const copy = laptop.copy();
+  await second.call(laptop, 'others');
+  const users = [await userIn(first, 'forum', laptop), await userIn(first, 'forum', copy)];
+  assert.deepEqual(users, [ann.name, null], 'this browser, and only this one, must stay logged in to `forum`');
+
+  await second.call(new Browser(), `partners/remove/${ann.name}`);
+  await site.assertOut(laptop, 'a firewall with other users could not end her logins');
+}
+
+/** The cart stands for the administrator's ID. The logout of `admin` does not invalidate the session. */
+export async function abandonedImpersonation(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [admin, ann, bob] = [await first.register('admin'), await first.register(), await first.register('bob')];
+  const cartAfter = async (desk: Browser, end: (desk: Browser) => Promise<unknown>): Promise<unknown> => {
+    await first.call(desk, 'keep/way-back');
+    await end(desk);
+    return (await first.page(desk)).cart;
+  };
+  const fromAdmin = async (): Promise<Browser> => {
+    const desk = await logInAsAdmin(first, admin);
+    await first.call(desk, `admin/become/${ann.name}`);
+    return desk;
+  };
+  const logOutOfAdmin = (desk: Browser) => second.call(desk, 'admin/logout');
+  assert.equal(await cartAfter(await fromAdmin(), logOutOfAdmin), null, "the administrator's logout");
+  const replaced = await fromAdmin();
+  assert.equal(await cartAfter(replaced, (desk) => second.logIn(bob, {}, desk)), null, 'a login with a password');
+  const users = [await userIn(first, 'admin', replaced), await first.user(replaced)];
+  assert.deepEqual(users, [admin.name, bob.name], 'emptying the session lost a login');
+
+  const intoAdmin = await first.addDevice(ann);
+  await first.call(intoAdmin, `become/${admin.name}`, { firewall: 'admin' });
+  assert.equal(await cartAfter(intoAdmin, logOutOfAdmin), null, "the impersonation's logout");
+  assert.equal(await cartAfter(await logInAsAdmin(first, admin), logOutOfAdmin), 'way-back', 'an ordinary logout');
+}
+
 export async function besidePreviousRelease(site: Site): Promise<void> {
   const [first] = await site.pair();
   await using old = await (await site.withPackageOf(await builtRelease()))(() => ({}));
@@ -140,10 +205,10 @@ export async function besidePreviousRelease(site: Site): Promise<void> {
     if (app === old) continue;
     await site.deleteUser(admin);
     assert.equal(await userIn(old, 'admin', desk), null);
-    await site.assertOut(desk, 'an impersonation outlived its administrator, whom 0.10.0 had refused');
+    await site.assertOut(desk, 'an impersonation outlived its administrator, whom the previous release had refused');
   }
 
   const bob = await first.register('bob');
   const phone = await first.logIn(bob, { 'first-factor': '1' });
-  assert.equal(await old.user(phone), bob.name, '0.10.0 refused a login that awaits its second factor');
+  assert.equal(await old.user(phone), bob.name, 'the previous release refused a login that awaits its second factor');
 }

@@ -4,10 +4,10 @@ import { newestPhp, type PhpSuite, stablePhp, symfony8Php } from '../../applicat
 import type { Variant } from '../cases/index.ts';
 import type { Removal } from '../framework.ts';
 import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage, sharedRemovals } from './php.ts';
+import * as accounts from './symfony-account-cases.ts';
 import * as own from './symfony-cases.ts';
 import * as firewalls from './symfony-firewall-cases.ts';
-
-const TOO_NEW = "the previous release's bundle does not install on Symfony 8";
+import * as ordinary from './symfony-ordinary-cases.ts';
 
 /** @param query selects the client. The manual's block for cluster mode has it already. */
 function variant(suite: PhpSuite, query = ''): Variant {
@@ -33,6 +33,7 @@ function variant(suite: PhpSuite, query = ''): Variant {
       const { LOGINS_URL, SESSIONS_URL, LIMIT, MAX_AGE_S, PORT, TENANT, ADDRESSES } = settings;
       const write = (file: string, content: object) => writeFile(join(directory, file), JSON.stringify(content));
       const url = SESSIONS_URL + query;
+      if (ordinary.IS_ORDINARY in settings) return suite.php('-S', `127.0.0.1:${PORT}`, ordinary.program);
       if (LOGINS_URL === '') {
         await write('holdfast.yaml', { framework: { session: { handler_id: url } } });
         await rm(join(directory, 'devices.php'));
@@ -49,25 +50,38 @@ function variant(suite: PhpSuite, query = ''): Variant {
       return phpApplication('symfony', PORT, suite);
     },
     transition: ({ settings: { TENANT } }, users) => [
-      ...['sh', '-c', `printf '${TENANT ? `${TENANT}:` : ''}%s\\n' ${users.join(' ')} > users.txt && exec "$@"`, 'sh'],
+      ...['sh', '-c', `printf '%s\\n' ${users.join(' ')} > users.txt && exec "$@"`, 'sh'],
       ...suite.php(phpProgram('symfony'), 'holdfast:transition', 'users.txt', ...(TENANT ? ['--tenant', TENANT] : [])),
     ],
     cookies: { session: 'PHPSESSID', login: 'holdfast_login_main' },
     isCluster,
     notApplicable: {
       'odd-user': "Symfony's identifiers are always text",
-      ...(suite === symfony8Php && { 'previous-release': TOO_NEW, 'firewalls-previous-release': TOO_NEW }),
     },
     ownCases: {
       'firewalls-impersonation': { run: firewalls.impersonation },
       'firewalls-independent': { run: firewalls.independentLogins },
       'firewalls-same-user': { run: firewalls.sameUser },
       'firewalls-endings': { run: firewalls.endings },
+      'firewalls-devices': { run: firewalls.devicesOfOneKind },
+      'firewalls-abandoned': { run: firewalls.abandonedImpersonation },
       'firewalls-previous-release': { run: firewalls.besidePreviousRelease, isSlow: true, needs: 'tap' },
       'second-factor': { run: own.secondFactor },
       'own-authenticator': { run: own.ownAuthenticator },
       'repeated-token': { run: own.repeatedToken },
       'changed-password': { run: own.changedPassword },
+      'unsaved-changes': { run: accounts.unsavedChanges },
+      'renamed-account': { run: accounts.renamedAccount },
+      'changed-target': { run: accounts.changedTarget },
+      'kept-session': { run: accounts.logoutThatKeepsTheSession, isSlow: true },
+      'other-tenant': { run: accounts.sessionOfAnotherTenant, isSlow: true },
+      'page-confirmation': { run: accounts.confirmationOnThePage },
+      'first-screen': { run: ordinary.firstScreen },
+      'doctrine-saved': { run: ordinary.savedChanges },
+      'doctrine-unsaved': { run: ordinary.unsavedChanges },
+      'doctrine-own': { run: ordinary.ownChanges },
+      'users-file': { run: (site) => ordinary.usersFile(site, suite), isSlow: true },
+      'made-up-requests': { run: (site) => own.madeUpRequests(site, suite) },
       'fos-user': { run: own.fosUser },
       'late-proof': { run: own.lateProof },
       'lasting-ids': { run: own.lastingIds, isSlow: true },
@@ -77,6 +91,8 @@ function variant(suite: PhpSuite, query = ''): Variant {
 }
 
 const firewall = 'symfony/src/FirewallLogins.php';
+const changes = 'symfony/src/AccountChanges.php';
+const doctrine = 'symfony/src/DoctrineAccounts.php';
 const session = 'symfony/src/ContextSession.php';
 const subscriber = 'symfony/src/LoginsSubscriber.php';
 const removals: readonly Removal[] = [
@@ -91,7 +107,30 @@ const removals: readonly Removal[] = [
   removal('rule-5', 'a new session ID for a new secret', [session, '$session->migrate(true);', '']),
   removal('rule-8', 'ignoring tokens', [subscriber, 'ApiTokens::isCertain($event))', 'false)']),
   removal('rule-9', 'forgetting the user', [firewall, '$this->ignoreToken();', 'return;']),
-  removal('password', 'noticing a new password', [firewall, '$this->renewAndEndOthers();', '']),
+  removal('password', 'noticing a new password', [changes, '$this->accountChanged($before, $saved);', '']),
+  removal('unsaved-changes', 'asking the provider', [
+    changes,
+    '$this->ids->reload($this->storedAccount, $user)',
+    '$current',
+  ]),
+  removal('unsaved-changes', "keeping the session's user", [changes, '$this->session->keepStoredToken();', '']),
+  removal('renamed-account', 'comparing the IDs', [changes, '$this->ids->ofUser($user) !==', 'false &&']),
+  removal('other-tenant', 'comparing the IDs', [changes, '$this->ids->ofUser($user) !==', 'false &&']),
+  removal('renamed-account', 'checking the earlier record', [changes, '!$this->records->check($old)', 'false']),
+  removal('kept-session', 'emptying the session', [firewall, '$this->session->removeNotedEntries();', '']),
+  removal('firewalls-abandoned', 'emptying the session', [firewall, '$this->session->removeNotedEntries();', '']),
+  removal('firewalls-devices', 'the firewalls of one kind', [
+    firewall,
+    '$this->providers->areAlike($this->name, $other->name)',
+    'false',
+  ]),
+  removal('doctrine-saved', "Doctrine's events", [doctrine, '$this->logins->entityChanged($change, $after);', '']),
+  removal('doctrine-unsaved', 'waiting for the transaction', [
+    doctrine,
+    '->isTransactionActive()',
+    '->isTransactionActive() || true',
+  ]),
+  removal('doctrine-unsaved', 'sparing a rehash', [doctrine, '$this->rehashes[$user] ?? null', 'null']),
   removal('rule-12', 'a check outside the firewalls', [subscriber, '$this->loads?->', 'null?->']),
   removal('rule-14', "an authenticator's proof", [subscriber, "Token(), $proof === 'credentials'", 'Token(), false']),
   removal('rule-15', 'the function for users', [
@@ -104,9 +143,13 @@ const removals: readonly Removal[] = [
     '$logins->settleRecords($event->getResponse());',
     '',
   ]),
-  removal('firewalls-impersonation', 'the other firewalls', [firewall, '$other !== $this &&', 'false &&']),
-  removal('firewalls-independent', 'the kind of user', [firewall, '$this->ids->kind', '$this->name']),
-  removal('firewalls-endings', 'ending a lost login', [firewall, '$this->abandon(', 'is_bool(']),
+  removal('firewalls-impersonation', 'the other firewalls', [firewall, '$other !== $this && !', 'false && !']),
+  removal('firewalls-independent', 'the kind of user', [
+    firewall,
+    '$this->providers->kindOf($this->name)',
+    '$this->name',
+  ]),
+  removal('firewalls-endings', 'ending a lost login', [firewall, '  $this->abandon(', '  is_bool(']),
   removal('second-factor', 'keeping the record pending', [firewall, '= $awaits && !$isDevice', '= false']),
   removal('own-authenticator', "looking for the header's use", [
     'symfony/src/ApiTokens.php',
@@ -115,6 +158,7 @@ const removals: readonly Removal[] = [
   ]),
   removal('repeated-token', 'keeping the record pending', [subscriber, 'ApiTokens::isPossible($event)', 'false']),
   removal('repeated-token', 'noticing an expired token', [firewall, '!== 401', '!== 0']),
+  removal('made-up-requests', "marking a job's login", [subscriber, '$logins?->markAsMachine();', '']),
   removal('fos-user', "FOSUserBundle's login", ['symfony/src/AddOns.php', '?->markAsAuthenticated(', '?->devicesOf(']),
   removal('startup', "checking Symfony's internals", [
     'symfony/src/HoldfastSymfonyBundle.php',

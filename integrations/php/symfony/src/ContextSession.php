@@ -18,6 +18,7 @@ final class ContextSession
     /** The request's attribute that makes a firewall save its token in the session. */
     public const FIREWALL_RUN = '_security_firewall_run';
     public const TOKEN_PREFIX = '_security_';
+    private const STATE_PREFIX = '_holdfast_';
     /** One field for all contexts. */
     private const REQUIREMENTS = '_holdfast_:required';
 
@@ -25,15 +26,19 @@ final class ContextSession
     private readonly string $stateField;
     private string $serializedToken = '';
     private ?TokenInterface $storedToken = null;
+    /** @var array<string, mixed> */
+    private array $noted = [];
 
+    /** @param list<string> $contexts the names of all, including this one */
     public function __construct(
         string $context,
+        private readonly array $contexts,
         private readonly TokenStorageInterface $tokens,
         private readonly RequestStack $requests,
         private readonly ?int $ttl,
     ) {
         $this->tokenField = self::TOKEN_PREFIX . $context;
-        $this->stateField = "_holdfast_$context";
+        $this->stateField = self::STATE_PREFIX . $context;
     }
 
     public function request(): Request
@@ -134,12 +139,28 @@ final class ContextSession
         }
     }
 
-    /** Other firewalls keep their logins, and a login form that is being sent must still pass its CSRF check. */
+    /** Remembers what the session has now, for `removeNotedEntries`. */
+    public function noteEntries(): void
+    {
+        $this->noted = $this->request()->getSession()->all();
+    }
+
+    /** Leaves the flash messages, the logins, and what this request has written. A second factor needs the target. */
+    public function removeNotedEntries(): void
+    {
+        $session = $this->request()->getSession();
+        foreach ($this->noted as $name => $value) {
+            $isNeeded = $this->outlivesClearing("$name") || preg_match('/^_security\..+\.target_path$/', "$name");
+            if (!$isNeeded && $session->get("$name") === $value) {
+                $session->remove("$name");
+            }
+        }
+    }
+
     public function clear(): void
     {
         $session = $this->request()->getSession();
-        $pattern = $this->request()->isMethodSafe() ? '/^_(security|holdfast)_/' : '/^_(security_|holdfast_|csrf)/';
-        $kept = array_filter($session->all(), fn ($name) => preg_match($pattern, "$name"), ARRAY_FILTER_USE_KEY);
+        $kept = array_filter($session->all(), fn ($name) => $this->outlivesClearing("$name"), ARRAY_FILTER_USE_KEY);
         unset($kept[$this->tokenField], $kept[$this->stateField]);
         $session->invalidate();
         $session->replace(array_keys($kept) === [self::REQUIREMENTS] ? [] : $kept);
@@ -160,6 +181,15 @@ final class ContextSession
             $setsCookie = $session->getId() !== $this->request()->cookies->get($session->getName());
             $index = $before + (int) ($setsCookie && !$this->request()->attributes->get('_stateless'));
         }
+    }
+
+    /** Other firewalls keep their logins, and a login form that is being sent must still pass its CSRF check. */
+    private function outlivesClearing(string $name): bool
+    {
+        $fieldsOf = fn (string $context) => [self::TOKEN_PREFIX . $context, self::STATE_PREFIX . $context];
+
+        return in_array($name, array_merge([self::REQUIREMENTS], ...array_map($fieldsOf, $this->contexts)), true)
+            || (str_starts_with($name, '_csrf') && !$this->request()->isMethodSafe());
     }
 
     /** Starts no session for a visitor who has none. */

@@ -19,6 +19,8 @@ use Symfony\Component\Security\Core\User\UserInterface;
 /** One request's logins in one firewall, or in the firewalls that share a context. */
 final class FirewallLogins extends SessionLogins
 {
+    use AccountChanges;
+
     private readonly LoginCookie $cookie;
     private bool $isOpen = false;
     /** The request's token is not a login, so the session keeps the one that it has. */
@@ -29,8 +31,6 @@ final class FirewallLogins extends SessionLogins
     private bool $isIncomplete = false;
     /** The record may be an API token's, so it stays pending until a request is authenticated by its session alone. */
     private bool $mayBeToken = false;
-    /** The user as the session had it, whose password the firewall compares. */
-    private ?UserInterface $sessionUser = null;
 
     public function __construct(
         Records $records,
@@ -39,6 +39,8 @@ final class FirewallLogins extends SessionLogins
         private readonly Logins $logins,
         private readonly ContextSession $session,
         private readonly UserIds $ids,
+        private readonly UserProviders $providers,
+        private readonly DoctrineAccounts $doctrine,
     ) {
         parent::__construct($records, $logger, $context);
         $this->cookie = new LoginCookie($context);
@@ -71,12 +73,6 @@ final class FirewallLogins extends SessionLogins
         }
     }
 
-    /** @internal */
-    public function hasUsersOf(self $other): bool
-    {
-        return $this->kind() === $other->kind();
-    }
-
     /** @internal Checks the login of the session, before anybody reads it. */
     public function open(): void
     {
@@ -99,7 +95,9 @@ final class FirewallLogins extends SessionLogins
                 return;
             }
             $this->cookie->resume($state['remembered'] ?? null, isOldLogin: $this->chain[0]->secret === null);
-            $this->sessionUser = $token->getUser();
+            if ($this->last()->isImpersonation) {
+                $this->session->noteEntries();
+            }
             $this->outlast($this->session->seconds());
         });
     }
@@ -115,6 +113,7 @@ final class FirewallLogins extends SessionLogins
             throw new AuthenticationException('This login has ended.');
         }
         $this->mayBeToken = false;
+        $this->noteAccount($token->getUser());
         $this->save(true);
     }
 
@@ -122,17 +121,18 @@ final class FirewallLogins extends SessionLogins
     public function loggedIn(TokenInterface $token, bool $isAuthenticated, bool $mayBeToken): void
     {
         $this->hasLoggedIn = true;
-        if ($isAuthenticated) {
-            // A login can rehash the password, which is no change.
-            $this->sessionUser = null;
+        $user = $this->guarded(fn () => $isAuthenticated ? $this->ids->ofToken($token) : $this->idOfToken($token));
+        // An authenticated login can rehash the password, which is no change.
+        if ($isAuthenticated || $user !== $this->credentials?->id) {
+            $this->guarded(fn () => $this->noteAccount($token->getUser()));
         }
-        $this->record($this->guarded(fn () => $this->ids->ofToken($token)), $token, $isAuthenticated, $mayBeToken);
+        $this->record($user, $token, $isAuthenticated, $mayBeToken);
     }
 
     /** @internal */
     public function loggedOut(): void
     {
-        $this->followPassword();
+        $this->followAccount();
         $this->endLogin(Reason::LOGOUT);
         if ($this->request()->hasPreviousSession()) {
             $this->session->removeState();
@@ -142,7 +142,11 @@ final class FirewallLogins extends SessionLogins
     /** @internal The firewall has dropped its token, because the account has changed or is gone. */
     public function deauthenticated(): void
     {
-        $this->isDeauthenticated = true;
+        [$this->isDeauthenticated, $this->account, $this->credentials] = [true, null, null];
+        if ($this->hasFoundAnotherId) {
+            $this->endLogin(Reason::APPLICATION);
+            $this->clear();
+        }
     }
 
     /** @internal */
@@ -168,7 +172,7 @@ final class FirewallLogins extends SessionLogins
         }
         if ($this->savesToken() || $this->session->isStarted()) {
             $this->followToken();
-            $this->followPassword();
+            $this->followAccount();
         }
     }
 
@@ -177,6 +181,9 @@ final class FirewallLogins extends SessionLogins
     {
         if (!$this->isOpen || $this->isIgnored) {
             return;
+        }
+        if ($this->hasAbandonedImpersonation()) {
+            $this->session->removeNotedEntries();
         }
         $this->cookie->send($this->request(), $response, $this->chain, $this->ownsRememberMe());
         // The application may have emptied the session, into which the firewall saves its token again.
@@ -192,7 +199,11 @@ final class FirewallLogins extends SessionLogins
 
     protected function idOf(mixed $user): string
     {
-        return $user instanceof UserInterface ? $this->ids->ofUser($user) : parent::idOf($user);
+        if (!$user instanceof UserInterface) {
+            return parent::idOf($user);
+        }
+
+        return ($user === $this->account ? $this->credentials?->id : null) ?? $this->ids->ofUser($user);
     }
 
     protected function current(): Login
@@ -243,7 +254,14 @@ final class FirewallLogins extends SessionLogins
 
     protected function kind(): string
     {
-        return $this->ids->kind;
+        return $this->providers->kindOf($this->name);
+    }
+
+    protected function alike(): array
+    {
+        $isAlike = fn (self $other) => $other !== $this && $this->providers->areAlike($this->name, $other->name);
+
+        return [$this, ...array_values(array_filter($this->logins->all(), $isAlike))];
     }
 
     protected function requirements(): array
@@ -287,13 +305,14 @@ final class FirewallLogins extends SessionLogins
             return false;
         }
         $login = new Login(...$state['chain'][0]);
-        $check = fn () => $this->records->check($login, $this->session->seconds(), $this->address());
+        // An impersonation in another firewall may be another person on the same browser.
+        $address = array_column($this->requirements(), $this->name) === [] ? $this->address() : null;
+        $check = fn () => $this->records->check($login, $this->session->seconds(), $address);
         if ($login->user !== $found->user || !$this->guarded($check)) {
             return false;
         }
         [$this->chain, $this->authenticatedAt] = [[$login], $state['authenticatedAt']];
         [$this->isIncomplete, $this->mayBeToken] = [$isIncomplete, !$isIncomplete];
-        $this->sessionUser = $isIncomplete ? null : $token->getUser();
 
         return true;
     }
@@ -315,27 +334,15 @@ final class FirewallLogins extends SessionLogins
 
             return;
         }
-        $logins = $this->guarded(fn () => $this->ids->loginsOf($token, array_column($this->chain, 'user')));
         $hasCompleted = $this->isIncomplete && !AddOns::awaitsSecondFactor($token);
+        if ($this->hasAccount($token) && $this->credentials->id === $this->user() && !$hasCompleted) {
+            return;
+        }
+        $logins = $this->guarded(fn () => $this->ids->loginsOf($token, array_column($this->chain, 'user')));
         if (end($logins)->user !== $this->user() || $hasCompleted) {
             foreach ($logins as $login) {
                 $this->record($login->user, $token, false);
             }
-        }
-    }
-
-    /** The firewall has refused the session if the password changed earlier, so a difference is this request's work. */
-    private function followPassword(): void
-    {
-        $token = $this->savesToken() ? $this->session->currentToken() : null;
-        [$before, $after] = [$this->sessionUser, $token?->getUser()];
-        if ($before === null || $after === null || !Passwords::differ($before, $after)) {
-            return;
-        }
-        $user = $this->ids->ofToken($token);
-        if ($user === $this->user() && $user === $this->ids->ofStored($before, [$user])) {
-            $this->sessionUser = null;
-            $this->renewAndEndOthers();
         }
     }
 

@@ -6,11 +6,9 @@ namespace Holdfast\Symfony;
 
 use Symfony\Component\Config\Definition\Configurator\DefinitionConfigurator;
 use Symfony\Component\DependencyInjection\Compiler\CompilerPassInterface;
-use Symfony\Component\DependencyInjection\Compiler\ServiceLocatorTagPass;
 use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\DependencyInjection\Exception\LogicException;
 use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigurator;
-use Symfony\Component\DependencyInjection\Reference;
 use Symfony\Component\HttpKernel\Bundle\AbstractBundle;
 
 use function Symfony\Component\DependencyInjection\Loader\Configurator\service;
@@ -61,58 +59,51 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
             service('logger'),
             $config['ttl'],
             service_closure('security.user_providers')->nullOnInvalid(),
+            service(UserProviders::class),
+            service_closure(DoctrineAccounts::class),
         ])->tag('kernel.reset', ['method' => 'reset']);
+        $doctrine = service('doctrine')->nullOnInvalid();
+        $services->set(UserProviders::class)->args([null, [], [], $doctrine]);
+        $accounts = $services->set(DoctrineAccounts::class)->args([service(Logins::class), $doctrine]);
         $services->set(TransitionCommand::class)
-            ->args([service(Connections::class), service(Logins::class)])
+            ->args([service(Connections::class), service(Logins::class), service(UserProviders::class), $doctrine])
             ->tag('console.command');
         if (!$config['logins']) {
             return;
         }
         SymfonyInternals::check();
         $services->set(LoginsSubscriber::class)
-            ->args([service(Logins::class), service(SessionLoads::class)->nullOnInvalid()])
+            ->args([service(Logins::class), service(SessionLoads::class)->nullOnInvalid(), service('request_stack')])
             ->tag('kernel.event_subscriber');
         $services->set(AddOns::class)->args([service(Logins::class)])->tag('kernel.event_subscriber');
+        $accounts->tag('kernel.event_subscriber');
+        foreach (DoctrineAccounts::DOCTRINE_EVENTS as $event) {
+            // Before a listener for soft deletion takes the entity off the list.
+            $accounts->tag('doctrine.event_listener', ['event' => $event, 'priority' => 64]);
+        }
         // Other decorators may expect Symfony's own storage, so this one is the outermost.
         $services->set(SessionLoads::class)
             ->decorate('session.storage.factory', null, -1024, ContainerBuilder::IGNORE_ON_INVALID_REFERENCE)
             ->args([service('.inner'), service('request_stack')]);
-        $forTenants = current(preg_grep('/MultiTenan/i', array_keys($builder->getParameter('kernel.bundles'))));
-        if ($forTenants !== false && $config['user'] === null) {
-            $services->set(TenantWarning::class)->args([service('logger'), $forTenants])->tag('kernel.cache_warmer');
-        }
     }
 
     public function build(ContainerBuilder $container): void
     {
+        $container->addCompilerPass(new FirewallsPass());
         $container->addCompilerPass($this);
     }
 
-    /** Hands the firewalls' settings to `Logins`. */
+    /** Checks the settings `user` and `user_limit`. */
     public function process(ContainerBuilder $container): void
     {
-        $names = $container->hasParameter('security.firewalls') ? $container->getParameter('security.firewalls') : [];
-        $firewalls = [];
-        foreach ($names as $name) {
-            $id = "security.firewall.map.config.$name";
-            $arguments = $container->getDefinition($id)->getArguments();
-            $isEnabled = $arguments['index_' . SymfonyInternals::SECURITY_ENABLED] ?? true;
-            if ($isEnabled && !($arguments['index_' . SymfonyInternals::STATELESS] ?? false)) {
-                $firewalls[$name] = new Reference($id);
-            }
-        }
-        if ($firewalls === [] && $container->hasDefinition(LoginsSubscriber::class)) {
-            throw new LogicException('Holdfast: no firewall keeps logins in the session, so none is protected. '
-                . 'Configure one in security.yaml, or set holdfast.logins to false.');
-        }
-        $locator = ServiceLocatorTagPass::register($container, $firewalls);
-        $container->getDefinition(Logins::class)->replaceArgument(1, $locator);
-        self::checkFunctions($container);
-    }
-
-    private static function checkFunctions(ContainerBuilder $container): void
-    {
         $config = $container->getDefinition(Connections::class)->getArgument(0);
+        $forTenants = current(preg_grep('/Tenan(t|cy)/i', array_keys($container->getParameter('kernel.bundles'))));
+        // Such bundles switch a connection without telling Doctrine, so nothing says which tenant has an account.
+        if ($forTenants !== false && $config['user'] === null && $config['logins'] && $config['url'] !== null) {
+            throw new LogicException("Holdfast: $forTenants is installed, so two tenants' users with one identifier "
+                . "could see and end each other's devices. Set holdfast.user to a service that returns the tenant with "
+                . "the user's ID. If all tenants share their users, it can return getUserIdentifier().");
+        }
         foreach (array_filter(['user' => $config['user'], 'user_limit' => $config['user_limit']]) as $option => $id) {
             $isService = $container->has($id);
             $class = $isService ? $container->getReflectionClass($container->findDefinition($id)->getClass()) : null;

@@ -5,6 +5,8 @@ declare(strict_types=1);
 namespace Holdfast\Symfony;
 
 use Closure;
+use Doctrine\ORM\EntityManagerInterface;
+use Holdfast\Logins\Device;
 use Holdfast\Logins\LoginsException;
 use Holdfast\Logins\Reason;
 use Psr\Log\LoggerInterface;
@@ -16,10 +18,9 @@ use Symfony\Contracts\Service\ResetInterface;
 use Symfony\Contracts\Service\ServiceProviderInterface;
 
 /**
- * The devices of the current firewall's user. `firewall()` selects another firewall.
+ * The devices of the current firewall's user, in all firewalls that have her. `firewall()` selects another firewall.
  *
- * @method list<\Holdfast\Logins\Device> devices()
- * @method list<\Holdfast\Logins\Device> devicesOf(UserInterface|string $user)
+ * @method list<Device> devices()
  * @method bool end(string|\Stringable $id)
  * @method int endOthers()
  * @method bool isConfirmed()
@@ -32,10 +33,12 @@ final class Logins implements ResetInterface
 {
     /** @var array<string, FirewallLogins> by the firewalls' contexts */
     private array $contexts = [];
+    private bool $hasResponded = false;
 
     /**
      * @param ServiceProviderInterface $firewalls has the FirewallConfig of each firewall that is not stateless
      * @param Closure $provider returns the chain of all user providers, if there is one
+     * @param Closure(): DoctrineAccounts $doctrine
      */
     public function __construct(
         private readonly Connections $connections,
@@ -46,6 +49,8 @@ final class Logins implements ResetInterface
         private readonly LoggerInterface $logger,
         private readonly ?int $ttl,
         private readonly Closure $provider,
+        private readonly UserProviders $providers,
+        private readonly Closure $doctrine,
     ) {
     }
 
@@ -56,32 +61,58 @@ final class Logins implements ResetInterface
     }
 
     /**
-     * Ends all logins of any user, also in the other firewalls that have the same provider, and returns their number.
+     * @param UserInterface|string $user
+     * @return list<Device> any user's devices, oldest first
+     */
+    public function devicesOf(mixed $user): array
+    {
+        return $this->firewallOf($user)->devicesOf($user);
+    }
+
+    /**
+     * Ends all logins of any user, and returns their number.
      *
      * @param UserInterface|string $user
      */
     public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
     {
-        $own = $this->firewall();
-        $alike = array_filter($this->all(), fn (FirewallLogins $other) => $other->hasUsersOf($own));
-
-        return array_sum(array_map(fn (FirewallLogins $logins) => $logins->endAll($user, $reason), $alike));
+        return $this->firewallOf($user)->endAll($user, $reason);
     }
 
     /** Without a name, it is the request's firewall, or else `main`. */
     public function firewall(?string $name = null): FirewallLogins
     {
-        $name ??= $this->protectedName() ?? 'main';
-        $context = $this->contextOf($name);
+        return $this->ofContext($this->contextOf($name ?? $this->protectedName() ?? 'main'));
+    }
 
-        return $this->contexts[$context] ??= new FirewallLogins(
-            $records = $this->connections->records($context),
-            $this->logger,
-            $context,
-            $this,
-            new ContextSession($context, $this->tokens, $this->requests, $this->ttl),
-            new UserIds($records, $this->provider, $this->firewalls->get($name)->getProvider() ?? $context),
-        );
+    /** @internal */
+    public function ids(): UserIds
+    {
+        return new UserIds($this->connections->records('main'), $this->provider);
+    }
+
+    /**
+     * @internal Ends the logins of an account that Doctrine has changed, in every firewall that can have it.
+     * @param ?Credentials $after is null if the account is deleted
+     */
+    public function entityChanged(EntityChange $change, ?Credentials $after): void
+    {
+        // After the response, this device cannot get new cookies. A copy without the request's logins ends it too.
+        $logins = $this;
+        if ($this->hasResponded) {
+            ($logins = clone $this)->reset();
+        }
+        $contexts = $this->contextsOf($change->user, $change->manager);
+        while (($context = array_shift($contexts)) !== null) {
+            $logins->ofContext($context)->accountChanged($change->before, $after);
+            $contexts = array_filter($contexts, fn (string $other) => !$this->providers->areAlike($context, $other));
+        }
+    }
+
+    /** @internal */
+    public function noteResponse(): void
+    {
+        $this->hasResponded = true;
     }
 
     /** @internal */
@@ -130,7 +161,39 @@ final class Logins implements ResetInterface
 
     public function reset(): void
     {
-        $this->contexts = [];
+        [$this->contexts, $this->hasResponded] = [[], false];
+    }
+
+    private function ofContext(string $context): FirewallLogins
+    {
+        return $this->contexts[$context] ??= new FirewallLogins(
+            $this->connections->records($context),
+            $this->logger,
+            $context,
+            $this,
+            new ContextSession($context, $this->providers->contexts(), $this->tokens, $this->requests, $this->ttl),
+            $this->ids(),
+            $this->providers,
+            ($this->doctrine)(),
+        );
+    }
+
+    /** An administrator's firewall may not have the users whom she manages. */
+    private function firewallOf(mixed $user): FirewallLogins
+    {
+        $context = $user instanceof UserInterface ? $this->contextsOf($user)[0] ?? null : null;
+
+        return $context === null ? $this->firewall() : $this->ofContext($context);
+    }
+
+    /** @return list<string> the contexts that can have this user. That of the request comes first, and then `main`. */
+    private function contextsOf(UserInterface $user, ?EntityManagerInterface $manager = null): array
+    {
+        $names = array_filter([$this->protectedName() ?? 'main', 'main'], $this->firewalls->has(...));
+        $first = array_map($this->contextOf(...), $names);
+        $contexts = $this->providers->contextsOf($user, $manager);
+
+        return array_values(array_unique([...array_intersect($first, $contexts), ...$contexts]));
     }
 
     private function protectedName(): ?string

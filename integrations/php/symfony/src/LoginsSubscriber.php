@@ -5,6 +5,8 @@ declare(strict_types=1);
 namespace Holdfast\Symfony;
 
 use Symfony\Component\EventDispatcher\EventSubscriberInterface;
+use Symfony\Component\HttpFoundation\Request;
+use Symfony\Component\HttpFoundation\RequestStack;
 use Symfony\Component\HttpKernel\Event\RequestEvent;
 use Symfony\Component\HttpKernel\Event\ResponseEvent;
 use Symfony\Component\HttpKernel\KernelEvents;
@@ -19,19 +21,25 @@ use WeakMap;
 /** @internal */
 final class LoginsSubscriber implements EventSubscriberInterface
 {
-    /** @var WeakMap<object, 'credentials'|'cookie'> what each passport proves. Those of Security::login() are absent. */
+    /** @var WeakMap<object, 'credentials'|'cookie'> what each passport proves, unless Security::login() made it */
     private WeakMap $passports;
+    /** @var WeakMap<Request, bool> whether the kernel has dispatched each main request, or a job has made it up */
+    private WeakMap $requests;
 
-    public function __construct(private readonly Logins $logins, private readonly ?SessionLoads $loads)
-    {
+    public function __construct(
+        private readonly Logins $logins,
+        private readonly ?SessionLoads $loads,
+        private readonly RequestStack $stack,
+    ) {
         $this->passports = new WeakMap();
+        $this->requests = new WeakMap();
     }
 
     public static function getSubscribedEvents(): array
     {
         return [
-            // Just before the firewall, which has no event for a token from the session.
-            KernelEvents::REQUEST => ['onRequest', 9],
+            // The second is just before the firewall, which has no event for a token from the session.
+            KernelEvents::REQUEST => [['onDispatch', 4096], ['onRequest', 9]],
             CheckPassportEvent::class => 'onCheckPassport',
             // Before a bundle for two factors wraps the token.
             AuthenticationTokenCreatedEvent::class => ['onTokenCreated', 512],
@@ -43,6 +51,11 @@ final class LoginsSubscriber implements EventSubscriberInterface
             // Before the firewall saves its token.
             KernelEvents::RESPONSE => ['onResponse', 1],
         ];
+    }
+
+    public function onDispatch(RequestEvent $event): void
+    {
+        $this->requests[$event->getRequest()] = true;
     }
 
     public function onRequest(RequestEvent $event): void
@@ -74,7 +87,16 @@ final class LoginsSubscriber implements EventSubscriberInterface
 
     public function onLogin(LoginSuccessEvent $event): void
     {
+        $request = $this->stack->getMainRequest() ?? $event->getRequest();
+        if (!isset($this->requests[$request])) {
+            // The job's previous request may have had another user.
+            $this->logins->reset();
+            $this->requests[$request] = false;
+        }
         $logins = $this->logins->ifProtected($event->getFirewallName());
+        if (!$this->requests[$request]) {
+            $logins?->markAsMachine();
+        }
         $proof = $this->passports[$event->getPassport()] ?? null;
         if ($proof === 'credentials' && ApiTokens::isCertain($event)) {
             $logins?->ignoreToken();
@@ -98,7 +120,10 @@ final class LoginsSubscriber implements EventSubscriberInterface
 
     public function onResponse(ResponseEvent $event): void
     {
-        $contexts = $event->isMainRequest() ? $this->logins->inUse() : [];
+        if (!$event->isMainRequest()) {
+            return;
+        }
+        $contexts = $this->logins->inUse();
         $own = array_filter($contexts, fn (FirewallLogins $logins) => $logins === $this->logins->ifProtected());
         // A login that the request's user has begun in another firewall must be recorded before that user leaves. An
         // impersonation that ends here then releases the other firewalls' records, so those are settled once more.
@@ -109,5 +134,6 @@ final class LoginsSubscriber implements EventSubscriberInterface
         foreach ($contexts as $logins) {
             $logins->settleResponse($event->getResponse());
         }
+        $this->logins->noteResponse();
     }
 }

@@ -6,7 +6,10 @@ namespace Holdfast\Symfony;
 
 use ReflectionMethod;
 use Symfony\Bundle\SecurityBundle\Security\FirewallConfig;
+use Symfony\Component\DependencyInjection\Argument\IteratorArgument;
+use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\DependencyInjection\Exception\LogicException;
+use Symfony\Component\DependencyInjection\Reference;
 use Symfony\Component\EventDispatcher\EventDispatcher;
 use Symfony\Component\HttpFoundation\Request;
 use Symfony\Component\HttpFoundation\Response;
@@ -28,9 +31,14 @@ use Throwable;
 /** @internal Verifies what the bundle uses of Symfony although Symfony does not promise it. */
 final class SymfonyInternals
 {
-    /** The positions of `securityEnabled` and `stateless` among the arguments of FirewallConfig. */
+    /** Positions among the arguments of FirewallConfig. */
     public const SECURITY_ENABLED = 3;
     public const STATELESS = 4;
+    public const PROVIDER = 5;
+    public const CONTEXT = 6;
+    /** The service that reloads a session's user, and the position of its providers. */
+    public const CONTEXT_LISTENER = 'security.context_listener';
+    public const USER_PROVIDERS = 1;
 
     /** @throws LogicException */
     public static function check(): void
@@ -50,17 +58,37 @@ final class SymfonyInternals
                 $holds = false;
             }
             if (!$holds) {
-                throw new LogicException('Holdfast: Symfony ' . Kernel::VERSION . " has changed $what, on which the "
-                    . 'bundle depends. Upgrade holdfast/symfony, or return to the previous Symfony.', 0, $error);
+                throw self::changed($what, $error);
             }
         }
+    }
+
+    /**
+     * @return list<Reference> the providers with which every firewall reloads a session's user
+     * @throws LogicException
+     */
+    public static function providersOfFirewalls(ContainerBuilder $container): array
+    {
+        $listener = $container->getDefinitions()[self::CONTEXT_LISTENER] ?? null;
+        $providers = $listener?->getArguments()[self::USER_PROVIDERS] ?? null;
+
+        return $providers instanceof IteratorArgument
+            ? $providers->getValues()
+            : throw self::changed('how a firewall gets its user providers');
+    }
+
+    private static function changed(string $what, ?Throwable $cause = null): LogicException
+    {
+        return new LogicException('Holdfast: Symfony ' . Kernel::VERSION . " has changed $what, on which the bundle "
+            . 'depends. Upgrade holdfast/symfony, or return to the previous Symfony.', 0, $cause);
     }
 
     private static function hasFirewallArguments(): bool
     {
         $names = array_column((new ReflectionMethod(FirewallConfig::class, '__construct'))->getParameters(), 'name');
 
-        return [$names[self::SECURITY_ENABLED], $names[self::STATELESS]] === ['securityEnabled', 'stateless'];
+        return [$names[self::SECURITY_ENABLED], $names[self::STATELESS], $names[self::PROVIDER], $names[self::CONTEXT]]
+            === ['securityEnabled', 'stateless', 'provider', 'context'];
     }
 
     /** A firewall must set the attribute, and save its token under that name only while the attribute is there. */

@@ -4,8 +4,8 @@ declare(strict_types=1);
 
 namespace Holdfast\Symfony;
 
-use Generator;
-use Holdfast\Logins\LoginsException;
+use Doctrine\Persistence\ManagerRegistry;
+use Holdfast\Logins\UserFile;
 use Symfony\Component\Console\Attribute\AsCommand;
 use Symfony\Component\Console\Command\Command;
 use Symfony\Component\Console\Input\InputArgument;
@@ -16,15 +16,22 @@ use Symfony\Component\Console\Output\OutputInterface;
 #[AsCommand('holdfast:transition', 'Keep users logged in when the bundle is deployed. Run it once, just before that')]
 final class TransitionCommand extends Command
 {
-    public function __construct(private readonly Connections $connections, private readonly Logins $logins)
-    {
+    /** What a header may call the column of identifiers, in the order of preference. */
+    private const COLUMNS = ['identifier', 'username', 'email', 'login', 'user', 'name', 'uuid', 'id'];
+
+    public function __construct(
+        private readonly Connections $connections,
+        private readonly Logins $logins,
+        private readonly UserProviders $providers,
+        private readonly ?ManagerRegistry $doctrine,
+    ) {
         parent::__construct();
     }
 
     protected function configure(): void
     {
         $this
-            ->addArgument('file', InputArgument::REQUIRED, "A file with one user's identifier, or lasting ID, a line")
+            ->addArgument('file', InputArgument::REQUIRED, "A list or a CSV file with the users' identifiers")
             ->addOption('days', null, InputOption::VALUE_REQUIRED, 'How long the earlier logins stay valid', '30')
             ->addOption('firewall', null, InputOption::VALUE_REQUIRED, 'The firewall of these users', 'main')
             ->addOption('tenant', null, InputOption::VALUE_REQUIRED, 'The tenant of these users');
@@ -32,23 +39,27 @@ final class TransitionCommand extends Command
 
     protected function execute(InputInterface $input, OutputInterface $output): int
     {
-        $records = $this->connections->records($this->logins->contextOf($input->getOption('firewall')));
-        $users = self::lines($input->getArgument('file'));
-        $count = $records->beginTransition($users, $input->getOption('days'), $input->getOption('tenant'))
-            ?: throw new LoginsException('the file names no account, so the transition has not run.');
+        $context = $this->logins->contextOf($input->getOption('firewall'));
+        $records = $this->connections->records($context);
+        $find = fn (string $identifier) => $this->idOf($context, $identifier);
+        $columns = array_values(array_unique([...$this->providers->propertiesOf($context), ...self::COLUMNS]));
+        $ids = UserFile::read($input->getArgument('file'), $columns, $find);
+        $count = $records->beginTransition(array_unique($ids), $input->getOption('days'), $input->getOption('tenant'));
         $output->writeln("Accounts whose logins stay valid: $count");
 
         return self::SUCCESS;
     }
 
-    /** @return Generator<string> */
-    private static function lines(string $path): Generator
+    private function idOf(string $context, string $identifier): ?string
     {
-        $file = (is_dir($path) ? false : @fopen($path, 'r')) ?: throw new LoginsException("cannot read the file $path");
-        while (($line = fgets($file)) !== false) {
-            if (trim($line) !== '') {
-                yield trim($line);
-            }
+        $user = $this->providers->load($context, $identifier);
+        if ($user === null) {
+            return null;
         }
+        $id = $this->logins->ids()->ofUser($user);
+        // Doctrine would keep all accounts in memory.
+        $this->doctrine?->getManagerForClass($user::class)?->clear();
+
+        return $id;
     }
 }

@@ -14,18 +14,12 @@ use Symfony\Component\Security\Core\User\UserInterface;
 use Symfony\Component\Security\Core\User\UserProviderInterface;
 use Throwable;
 
-/** @internal The IDs that one firewall's records carry: the identifiers, or the results of `holdfast.user`. */
+/** @internal The IDs that records carry: the identifiers, or the results of `holdfast.user`. */
 final class UserIds
 {
-    /**
-     * @param Closure(): ?UserProviderInterface $provider
-     * @param string $kind is equal for firewalls that have the same users
-     */
-    public function __construct(
-        private readonly Records $records,
-        private readonly Closure $provider,
-        public readonly string $kind,
-    ) {
+    /** @param Closure(): ?UserProviderInterface $provider */
+    public function __construct(private readonly Records $records, private readonly Closure $provider)
+    {
     }
 
     public function ofUser(UserInterface $user): string
@@ -59,6 +53,24 @@ final class UserIds
             // The account is gone, so the firewall will drop this token.
             return $known === [] ? $user->getUserIdentifier() : end($known);
         }
+    }
+
+    /**
+     * What the provider has for a user whom the request has changed. Null if the account is gone.
+     *
+     * @param UserInterface $earlier goes first, because an unsaved identifier may be another account's
+     */
+    public function reload(UserInterface $earlier, UserInterface $changed): ?Credentials
+    {
+        foreach ([$earlier, $changed] as $user) {
+            try {
+                return Credentials::of(($this->provider)()?->refreshUser($user) ?? $changed, $this);
+            } catch (UserNotFoundException) {
+                continue;
+            }
+        }
+
+        return null;
     }
 
     /**

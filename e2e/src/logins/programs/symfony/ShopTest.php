@@ -143,7 +143,7 @@ class ShopTest extends Symfony\Bundle\FrameworkBundle\Test\WebTestCase
         $this->visit($browser, '/admin/login?_username=jo&_password=secret');
         $logins = self::getContainer()->get('logins');
         $counts = fn () => array_map(fn ($name) => count($logins->firewall($name)->devicesOf('jo')), ['main', 'forum', 'admin']);
-        $this->assertSame([1, 1, 1], $counts());
+        $this->assertSame([2, 2, 1], $counts());
         $browser->getCookieJar()->clear();
         $this->visit($browser, '/end-all/jo');
         $this->assertSame([0, 0, 1], $counts());

@@ -58,7 +58,12 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         $form = ['check_path' => 'login', 'post_only' => false, 'success_handler' => Responses::class, 'failure_handler' => Responses::class];
         $container->extension('security', [
             'password_hashers' => [User::class => 'plaintext'],
-            'providers' => ['accounts' => ['id' => Accounts::class], 'staff' => ['chain' => ['providers' => ['accounts']]]],
+            'providers' => [
+                'accounts' => ['id' => Accounts::class],
+                'staff' => ['id' => 'staff'],
+                'partners' => ['memory' => ['users' => []]],
+                'members' => ['chain' => ['providers' => ['accounts']]],
+            ],
             'firewalls' => [
                 'outside' => ['pattern' => '^/outside', 'security' => false],
                 'admin' => [
@@ -67,8 +72,9 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                     'form_login' => ['check_path' => '/admin/login'] + $form,
                     'logout' => ['path' => '/admin/logout', 'invalidate_session' => false],
                 ],
+                'partners' => ['pattern' => '^/partners/', 'provider' => 'partners', 'form_login' => $form],
                 // It has the users of `main`, and the next one also its logins.
-                'forum' => ['pattern' => '^/forum/', 'provider' => 'accounts', 'form_login' => $form],
+                'forum' => ['pattern' => '^/forum/', 'provider' => 'members', 'form_login' => ['check_path' => '/forum/login'] + $form],
                 'shared' => ['pattern' => '^/shared/', 'provider' => 'accounts', 'context' => 'main', 'form_login' => $form],
                 'main' => [
                     'provider' => 'accounts',
@@ -78,14 +84,14 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                     'access_token' => ['token_handler' => Accounts::class],
                     'custom_authenticators' => [OwnAuthenticator::class],
                     'switch_user' => true,
-                    'logout' => ['path' => 'logout'],
+                    'logout' => ['path' => 'logout', 'invalidate_session' => !getenv('KEEPS_SESSION')],
                 ],
             ],
         ]);
         $services = $container->services()->defaults()->autowire()->autoconfigure();
-        $services->set(Accounts::class, Accounts::class);
+        foreach ([Accounts::class, 'staff'] as $id) $services->set($id, Accounts::class);
         $services->set(OwnAuthenticator::class, OwnAuthenticator::class);
-        foreach ([Responses::class, SecondFactor::class, UserLimit::class] as $class) $services->set($class, $class);
+        foreach ([Responses::class, SecondFactor::class, UserLimit::class, ReportCommand::class] as $class) $services->set($class, $class);
         $services->set('logger', Symfony\Component\HttpKernel\Log\Logger::class)->args(['warning', 'php://stderr'])->autowire(false);
         if (file_exists('tenants.php')) $services->set(LastingId::class, LastingId::class);
         if (file_exists('devices.php')) $services->set(App\Controller\DevicesController::class)->public();
@@ -98,7 +104,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         if (file_exists('devices.php')) $routes->import(getcwd() . '/devices.php', 'attribute');
         $routes->add('login', '/login/{word}');
         $routes->add('logout', '/logout/{word}')->defaults(['word' => '']);
-        foreach (['admin' => '/admin', 'forum' => '/forum', 'shared' => '/shared', 'all' => ''] as $name => $prefix) {
+        foreach (['admin' => '/admin', 'forum' => '/forum', 'partners' => '/partners', 'shared' => '/shared', 'all' => ''] as $name => $prefix) {
             $routes->add($name, "$prefix/{action}/{word}")->controller('kernel::serve')->defaults(['action' => '', 'word' => '']);
         }
     }
@@ -125,8 +131,6 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         $logins = $this->container->has('logins') ? $this->container->get('logins') : null;
         $named = $word === '' ? null : $accounts->loadUserByIdentifier($word);
         $tokenOf = fn (User $user) => new UsernamePasswordToken($user, 'main', $user->getRoles());
-        // 0.10.0's package takes only identifiers.
-        $target = getenv('TENANT') ? $named : $word;
         switch ($action) {
             case '':
                 $page['message'] = implode($session->getFlashBag()->get('notice'));
@@ -158,6 +162,9 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $user = $named;
                 require getcwd() . '/authenticated.php';
                 break;
+            case 'passwordless':
+                $accounts->changePassword($named, '');
+                break;
             case 'late-sso':
                 $security->login($named, 'form_login');
                 $logins->markAsAuthenticated($named);
@@ -175,6 +182,9 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 break;
             case 'rename':
                 $accounts->rename($user, $word);
+                break;
+            case 'unsaved':
+                $user->{$request->query->get('field')} = $word;
                 break;
             case 'reset':
                 $accounts->changePassword($user = $named, 'another-secret');
@@ -198,6 +208,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $security->login($accounts->loadUserByIdentifier($session->remove('awaited')), 'form_login');
                 break;
             case 'password':
+                if ($request->query->has('end')) $logins->end($request->query->get('end'));
                 $accounts->changePassword($user, $word);
                 if ($request->query->has('logout')) return $security->logout(false);
                 // The password is part of the signature of the "remember me" cookie.
@@ -212,7 +223,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $page = array_map(fn ($device) => (array) $device + [
                     'createdMs' => $device->createdAt->getTimestamp() * 1000,
                     'lastUsedMs' => $device->lastUsedAt->getTimestamp() * 1000,
-                ], $action === 'list' ? $logins->devices() : $logins->devicesOf($target));
+                ], $action === 'list' ? $logins->devices() : $logins->devicesOf($named));
                 break;
             case 'end':
                 $logins->end($word);
@@ -221,7 +232,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $logins ? $logins->endOthers() : $this->container->get('sessions')->logOutOtherDevices($user);
                 break;
             case 'end-all':
-                $logins->endAll($target);
+                $logins->endAll(getenv('TENANT') ? $named : $word);
                 break;
             case 'age':
                 (fn () => $this->authenticatedAt -= 660)->call($logins->firewall());

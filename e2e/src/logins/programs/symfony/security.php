@@ -1,7 +1,11 @@
 <?php
 use Symfony\Bundle\SecurityBundle\Security;
+use Symfony\Component\Console\Command\Command;
+use Symfony\Component\Console\Input\{InputArgument, InputInterface};
+use Symfony\Component\Console\Output\OutputInterface;
 use Symfony\Component\EventDispatcher\EventSubscriberInterface;
-use Symfony\Component\HttpFoundation\{JsonResponse, Request, Response};
+use Symfony\Component\HttpFoundation\{JsonResponse, Request, RequestStack, Response};
+use Symfony\Component\HttpFoundation\Session\{Session, Storage\MockArraySessionStorage};
 use Symfony\Component\HttpKernel\Event\ExceptionEvent;
 use Symfony\Component\HttpKernel\Exception\HttpExceptionInterface;
 use Symfony\Component\Security\Core\Authentication\Token\TokenInterface;
@@ -15,7 +19,12 @@ use Symfony\Component\Security\Http\Event\{LogoutEvent, SwitchUserEvent};
 
 class User implements UserInterface, PasswordAuthenticatedUserInterface
 {
-    public function __construct(public string $name, public string $password) {}
+    private string $tenant;
+
+    public function __construct(public string $name, public string $password)
+    {
+        $this->tenant = (string) getenv('TENANT');
+    }
 
     public function getUserIdentifier(): string
     {
@@ -24,7 +33,7 @@ class User implements UserInterface, PasswordAuthenticatedUserInterface
 
     public function getTenant(): string
     {
-        return getenv('TENANT');
+        return $this->tenant;
     }
 
     /** The name at the registration, in lower case, stands for an account's number. */
@@ -84,6 +93,7 @@ class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
     public function rename(User $user, string $name): void
     {
         file_put_contents($this->fileOf("first name of $name"), $this->firstNameOf($user));
+        file_put_contents($this->fileOf("next name of $user->name"), $name);
         $user->name = $name;
     }
 
@@ -95,7 +105,8 @@ class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
     public function refreshUser(UserInterface $user): UserInterface
     {
         if (self::$isDown) throw new RuntimeException('The database of accounts is down.');
-        return $this->loadUserByIdentifier($user->getUserIdentifier());
+        $renamed = $this->fileOf("next name of $user->name");
+        return $this->loadUserByIdentifier(is_file($renamed) ? file_get_contents($renamed) : $user->name);
     }
 
     public function supportsClass(string $class): bool
@@ -139,6 +150,28 @@ class OwnAuthenticator extends Symfony\Component\Security\Http\Authenticator\Abs
     public function onAuthenticationFailure(Request $request, AuthenticationException $exception): ?Response
     {
         return new Response(status: 401);
+    }
+}
+
+/** A job that logs users in, as for a renderer of their reports. */
+#[Symfony\Component\Console\Attribute\AsCommand('shop:report')]
+class ReportCommand extends Command
+{
+    public function __construct(private Security $security, private RequestStack $requests, private Accounts $accounts)
+    {
+        parent::__construct();
+        $this->addArgument('names', InputArgument::IS_ARRAY);
+    }
+
+    protected function execute(InputInterface $input, OutputInterface $output): int
+    {
+        foreach ($input->getArgument('names') as $name) {
+            $this->requests->push($request = Request::create('/'));
+            $request->setSession(new Session(new MockArraySessionStorage()));
+            $this->security->login($this->accounts->loadUserByIdentifier($name), 'form_login', 'main');
+            $this->requests->pop();
+        }
+        return self::SUCCESS;
     }
 }
 
