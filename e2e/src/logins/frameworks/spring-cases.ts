@@ -17,6 +17,7 @@ import { inClone, prepareWorkspace } from '../workspace.ts';
 import { type Boot, boots, jvm, mvn, redisAt } from './spring-boots.ts';
 
 const NO_JDBC_SESSIONS = 'org.springframework.boot.session.jdbc.autoconfigure.JdbcSessionAutoConfiguration';
+const PROVIDER = '/oauth2/authorization/mock';
 const BASIC_REQUESTS = 20;
 
 interface Shop {
@@ -27,7 +28,7 @@ interface Shop {
 
 function accountOf(firstName: string): Account {
   const name = `${firstName}-${crypto.randomUUID().slice(0, 8)}`;
-  return { name, id: `id-${name}` };
+  return { name, id: name };
 }
 
 async function logIn({ app }: Shop, username: string, path = 'login', form = {}): Promise<Browser> {
@@ -37,18 +38,55 @@ async function logIn({ app }: Shop, username: string, path = 'login', form = {})
   return browser;
 }
 
+/** Follows a redirect to the provider, which knows the browser's user under this name. */
+async function signOn(app: App, browser: Browser, name: string, start = `${app.origin}${PROVIDER}`): Promise<void> {
+  const { location = '' } = await browser.fetch(start);
+  const state = new URL(location).searchParams.get('state') ?? '';
+  await app.call(browser, 'login/oauth2/code/mock', { code: name, state });
+}
+
 async function replacedPrincipal({ site, app }: Shop, firstName: string): Promise<void> {
-  const [ann, browser] = [accountOf(firstName), new Browser()];
+  const [external, browser] = [accountOf(firstName), new Browser()];
+  const ann = { name: `local-${external.name}`, id: `local-${external.name}` };
   for (const _ of ['first', 'again']) {
-    const { location = '' } = await app.send(browser, 'oauth2/authorization/mock');
-    const state = new URL(location).searchParams.get('state') ?? '';
-    await app.call(browser, 'login/oauth2/code/mock', { code: ann.name, state });
+    await signOn(app, browser, external.name);
     assert.equal(await app.user(browser), ann.name, 'a handler that replaces the principal locked the user out');
     const letters = (await site.keys(ann)).map((key) => key.at(-32));
-    assert.deepEqual([letters, await site.keys({ ...ann, id: ann.name })], [['d'], []], 'the account needs one device');
+    assert.deepEqual([letters, await site.keys(external)], [['d'], []], 'the account needs one device');
   }
   await site.deleteUser(ann);
   assert.equal(await app.user(browser), null, 'a replaced principal outlived its deletion');
+}
+
+/** The page of devices, more than ten minutes after the login. */
+async function confirmations(shop: Shop): Promise<void> {
+  const { app } = shop;
+  const endOthers = async (browser: Browser) =>
+    new URL((await browser.fetch(`${app.origin}/devices`, {})).location ?? '', app.origin);
+  const [{ name }, laptop, phone] = [accountOf('kept'), new Browser(), new Browser()];
+  for (const browser of [laptop, phone]) await signOn(app, browser, name);
+  await app.call(laptop, 'age');
+  const next = await endOthers(laptop);
+  assert.deepEqual([next.pathname, await app.user(phone)], [PROVIDER, name], 'single sign-on must confirm');
+  await signOn(app, laptop, name, next.href);
+  await endOthers(laptop);
+  assert.deepEqual([await app.user(laptop), await app.user(phone)], [name, null], 'the provider confirmed nothing');
+
+  const username = accountOf('bob').name;
+  const [desk, tablet] = [await logIn(shop, username), await logIn(shop, username)];
+  await app.call(desk, 'age');
+  const form = await endOthers(desk);
+  const { location = '' } = await desk.fetch(form.href, { username, password: 'wrong' });
+  assert.match(
+    (await desk.fetch(new URL(location, form).href)).body,
+    /role="alert"/,
+    'a wrong password shows no error',
+  );
+  await endOthers(desk);
+  assert.equal(await app.user(tablet), username, 'a wrong password confirmed');
+  await desk.fetch(form.href, { username, password: PASSWORD });
+  await endOthers(desk);
+  assert.equal(await app.user(tablet), null, 'the password confirmed nothing');
 }
 
 async function httpBasic(shop: Shop): Promise<void> {
@@ -94,7 +132,7 @@ async function lastingIds(shop: Shop): Promise<void> {
   const browsers = [before, await logIn(shop, name), await logIn(shop, 'LENA', 'ldap')];
   const users = () => Promise.all(browsers.map((browser) => shop.app.user(browser)));
   assert.deepEqual(await users(), [ann.name, name, 'LENA']);
-  for (const account of [ann, { name: 'lena', id: 'lena' }]) await shop.site.deleteUser(account);
+  for (const id of [`id-${ann.name}`, 'lena']) await shop.site.deleteUser({ name: id, id });
   assert.deepEqual(await users(), [null, null, null], 'another name escaped a deletion');
 }
 
@@ -137,11 +175,12 @@ async function build({ shared, source, run }: Workspace, boot: Boot): Promise<vo
   await cp(inClone('e2e/src/logins/programs/spring-add-ons'), shared, { recursive: true });
   const replacements = {
     "<!-- The manual's dependency -->": recipe(['spring-dependency'], 'proxy'),
-    "// The manual's bean": recipe(['spring-user-id'], 'proxy'),
     ...boots[boot],
   };
   for (const file of ['pom.xml', 'src/main/java/addons/AddOns.java'].map((name) => join(shared, name)))
     await writeFile(file, replaced(await readFile(file, 'utf8'), replacements));
+  const controller = replaced(recipe(['spring-devices'], 'proxy'), { '/oauth2/authorization/google': PROVIDER });
+  await writeFile(join(shared, 'src/main/java/addons/DevicesController.java'), `package addons;\n${controller}`);
   await run([...mvn, 'package']);
 }
 
@@ -166,7 +205,7 @@ async function addOns({ framework, servers }: Site, boot: Boot): Promise<void> {
     const shop = { site, app, management: `http://127.0.0.1:${port}` };
     await replacedPrincipal(shop, 'saved');
     await replacedPrincipal(shop, 'changed');
-    for (const check of [httpBasic, otherWaysIn, lastingIds, maximumSessions]) await check(shop);
+    for (const check of [httpBasic, otherWaysIn, lastingIds, maximumSessions, confirmations]) await check(shop);
   }
 }
 

@@ -6,7 +6,7 @@ function removal(name: Removal['case'], what: string, file: string, from: string
 
 const LOGINS = 'RequestLogins';
 const CHAIN = 'LoginChain';
-const CHECK = 'return number("SESSION.CHECK", List.of(keyOf(login), login.user()), options) != 0;';
+const CHECK = 'if (number("SESSION.CHECK", words) != 0) continue;';
 
 export const springRemovals: readonly Removal[] = [
   removal('rule-1', 'the secret of a remembered login', LOGINS, 'chain.admits(Login.withoutSecret(user))', 'true'),
@@ -38,8 +38,8 @@ export const springRemovals: readonly Removal[] = [
     'rule-7',
     "the administrator's record",
     CHAIN,
-    'loaded.chain().stream()',
-    'loaded.chain().stream().skip(Math.max(0, loaded.chain().size() - 1))',
+    'int at = 0; at < count',
+    'int at = Math.max(0, count - 1); at < count',
   ),
   removal('rule-9', 'hiding the user of a failed request', LOGINS, 'hasFailed = true;', ''),
   removal(
@@ -60,7 +60,7 @@ export const springRemovals: readonly Removal[] = [
     'ended-request',
     'a second check',
     'OwnDevices',
-    'if (!chain.stream().allMatch(logins.chain::admits))',
+    'if (!logins.chain.admitsAll(logins.session.state(), count))',
     'if (false)',
   ),
   removal('rule-11', 'refusing old logins', LOGINS, 'if (chain.admits(Login.withoutSecret(user)))', 'if (true)'),
@@ -75,10 +75,15 @@ export const springRemovals: readonly Removal[] = [
     'rule-13',
     'pending records',
     'Records',
-    'if (!login.isImpersonation()) options',
-    'if (client.isMachine()) options',
+    'if (!login.isImpersonation()) words',
+    'if (client.isMachine()) words',
   ),
   removal('rule-14', "the event of a filter's login", LOGINS, '        start();\n', ''),
   removal('rule-15', "the application's function", 'Users', 'if (ids == null)', 'if (true)'),
-  removal('rule-16', 'ending all logins', 'HoldfastLogins', 'records.endAll(user, reason)', '0'),
+  removal('rule-16', 'ending all logins', 'HoldfastLogins', 'records.endAll(identity, null, reason)', '0'),
+  removal('impersonation-address', 'sparing the earlier records', CHAIN, 'login.equals(state.current())', 'true'),
+  removal('refused-impersonation', 'ending the later records', CHAIN, '.filter(Login::hasSecret);', '.limit(0);'),
+  removal('abandoned-impersonation', 'emptying the session', 'LoginSession', 'leftovers.noteAllOf(session);', ''),
+  removal('first-screen', "the principal's ID", 'Aliases', 'if (id != null) return', 'if (false) return'),
+  removal('signed-cookie', "keeping the record's expiry", 'Records', 'if (keepsExpiry)', 'if (false)'),
 ];

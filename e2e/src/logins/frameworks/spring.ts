@@ -14,6 +14,7 @@ import type { Framework, Instance, Settings, Workspace } from '../framework.ts';
 import { inClone } from '../workspace.ts';
 import { type Boot, boots, jvm, jvmFlags, mvn, redisAt } from './spring-boots.ts';
 import { springCases } from './spring-cases.ts';
+import { plainCases, plainProgram } from './spring-plain-cases.ts';
 import { springRemovals } from './spring-removals.ts';
 
 const SOURCE = 'integrations/spring-boot';
@@ -122,10 +123,7 @@ async function prepare({ shared, source, origin, gitUrl, run }: Workspace, boot:
   if (origin === 'path') {
     const filesIn = async (folder: string) => (await readdir(folder)).map((name) => join(folder, name));
     const starter = await filesIn(join(source, 'src/main/java/holdfast/logins'));
-    // The previous release's starter takes no functions.
-    const hasFunctions = starter.some((file) => file.endsWith('LoginUserId.java'));
-    const all = await filesIn(join(shop, 'src/main/java/shop'));
-    const own = all.filter((file) => hasFunctions || !file.endsWith('TenantUsers.java'));
+    const own = [...(await filesIn(join(shop, 'src/main/java/shop'))), plainProgram];
     // Users build the starter with the current Boot, whichever one they run it on.
     await run([...javac('with'), ...starter, ...(boot === CURRENT ? own : [])]);
     if (boot !== CURRENT) await run([...javac('with', boot), ...own]);
@@ -165,7 +163,7 @@ function commandOf({ connect, boot }: Variant, { workspace, settings }: Instance
       : [...jvm, '-jar', join(shared, 'shop/target/shop.jar')];
   return [
     ...program,
-    ...['--server.address=127.0.0.1', `--server.port=${port}`, '--server.forward-headers-strategy=native'],
+    ...['--server.address=127.0.0.1', `--server.port=${port}`],
     ...['--server.servlet.session.timeout=1h', '--spring.data.redis.timeout=10s', '--spring.aop.auto=false'],
     ...connect(settings),
     ...(TENANT ? [`--shop.tenant=${TENANT}`] : LIMIT ? [`--holdfast.logins.limit=${LIMIT}`] : []),
@@ -186,7 +184,7 @@ function frameworkOf(variant: Variant): Framework {
     prepare: (workspace) => prepare(workspace, boot),
     policy: [pattern],
     files: {
-      'application.properties': ['spring', ...(variant.blocks ?? []), 'spring-logins'],
+      'application.properties': ['spring', ...(variant.blocks ?? []), 'spring-logins', 'spring-proxy'],
       // `prepare` and the cases of add-ons build these into their applications.
       'built-in.txt': ['spring-dependency', 'spring-devices', 'spring-devices-page', 'spring-tests', 'spring-user-id'],
     },
@@ -261,17 +259,14 @@ export const springVariants: Readonly<Record<string, Described>> = {
     ...frameworkOf({ connect: ownUrl }),
     installations: ['file', 'git'],
     isInCi: true,
-    ownCases: springCases,
+    ownCases: { ...plainCases(librariesOf(CURRENT)), ...springCases },
     removals: springRemovals,
     keptByFramework: {
       'rule-8': 'the starter sees only the session, where Spring stores no stateless authentication',
       'rule-17': 'a servlet is synchronous, so the record exists when the call that saves the context returns',
     },
   },
-  'Spring Boot 3.5': {
-    ...frameworkOf({ boot: '3.5', connect: ownUrl }),
-    notApplicable: { 'previous-release': "the previous release's starter does not run on Boot 3.5" },
-  },
+  'Spring Boot 3.5': frameworkOf({ boot: '3.5', connect: ownUrl }),
   'Spring Session indexed': frameworkOf({ blocks: ['indexed'], connect: ownUrl }),
   'Spring Session on Jedis, with a namespace': {
     ...frameworkOf({

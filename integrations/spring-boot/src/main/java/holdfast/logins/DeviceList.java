@@ -4,36 +4,42 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.json.JsonParseException;
 import org.springframework.boot.json.JsonParserFactory;
 
 /** A user's devices. Pending logins with the same agent and address are folded, and so are machines. */
 final class DeviceList {
+  /** In the value of a record whose login has another: the start of that record's key. */
+  static final String TWIN = "twin";
+
   /** The rows of each device, oldest first. */
   private final Map<Object, List<List<?>>> groups = new LinkedHashMap<>();
-  private final String prefix;
-  private final String currentId;
+  private final String currentKey;
 
   /**
-   * Takes the reply to SESSION.LIST.
+   * Takes the replies to SESSION.LIST, first for the user's name, and then for her alias.
    *
-   * @param prefix precedes the ID in each key
-   * @param currentId names the request's own record, which is always a device by itself, or is empty
+   * @param currentKey names the request's own record, which is always a device by itself, or is empty
+   * @param exists tells whether a key exists
    */
-  DeviceList(List<?> rows, String prefix, String currentId) {
-    this.prefix = prefix;
-    this.currentId = currentId;
-    for (var row : rows) {
-      var one = deviceOf((List<?>) row, 1);
+  DeviceList(List<List<?>> rows, String currentKey, Predicate<String> exists) {
+    this.currentKey = currentKey;
+    for (var row : onePerLogin(rows, exists)) {
+      var one = deviceOf(row, 1);
       boolean isFolded = (one.isPending() || one.isMachine()) && !one.isCurrent();
       var name = isFolded ? List.of(one.isPending(), one.agent(), one.address()) : one.id();
       var group = Objects.requireNonNullElseGet(groups.remove(name), ArrayList<List<?>>::new);
-      group.add((List<?>) row);
+      group.add(row);
       groups.put(name, group);
     }
   }
@@ -47,14 +53,40 @@ final class DeviceList {
         .toList();
   }
 
-  /** The IDs of all records of the device that has this record, if there is one. */
-  List<String> idsWith(String id) {
-    var all = groups.values().stream().map(rows -> rows.stream().map(this::idOf).toList());
-    return all.filter(ids -> ids.contains(id)).findFirst().orElse(List.of());
+  /** The keys of all records of the device that has a record with this ID, if there is one. */
+  List<String> keysWith(String id) {
+    return groups.values().stream()
+        .filter(rows -> rows.stream().anyMatch(row -> idOf(row).equals(id)))
+        .flatMap(List::stream)
+        .flatMap(row -> Stream.concat(Stream.of(keyOf(row)), Stream.ofNullable(twinOf(row))))
+        .toList();
   }
 
-  private String idOf(List<?> row) {
-    return textOf(row.get(0)).substring(prefix.length());
+  /** A login with two records has ended if either is gone. */
+  private List<List<?>> onePerLogin(List<List<?>> rows, Predicate<String> exists) {
+    var listed = rows.stream().map(DeviceList::keyOf).collect(Collectors.toSet());
+    var seen = new HashSet<String>();
+    var kept = new ArrayList<List<?>>();
+    for (var row : rows) {
+      var twin = twinOf(row);
+      boolean isLive = twin == null || keyOf(row).equals(currentKey) || listed.contains(twin) || exists.test(twin);
+      if (isLive && !seen.contains(twin)) kept.add(row);
+      seen.add(keyOf(row));
+    }
+    kept.sort(Comparator.comparingLong(row -> (Long) row.get(1)));
+    return kept;
+  }
+
+  private static String keyOf(List<?> row) {
+    return textOf(row.get(0));
+  }
+
+  private static String idOf(List<?> row) {
+    return keyOf(row).substring(keyOf(row).lastIndexOf(':') + 1);
+  }
+
+  private static @Nullable String twinOf(List<?> row) {
+    return detailsOf(textOf(row.get(3))).get(TWIN) instanceof String prefix ? prefix + Login.twinOf(idOf(row)) : null;
   }
 
   private Device deviceOf(List<?> row, int count) {
@@ -62,9 +94,8 @@ final class DeviceList {
     var kind = id.startsWith("t") ? Device.Kind.TRANSITION
         : id.startsWith("i") ? Device.Kind.IMPERSONATION : Device.Kind.DEVICE;
     var details = detailsOf(textOf(row.get(3)));
-    // An older proxy reports no state and no addresses.
-    var state = row.size() > 5 ? textOf(row.get(5)) : "";
-    List<?> addresses = row.size() > 6 && row.get(6) instanceof List<?> list ? list : List.of();
+    var state = textOf(row.get(5));
+    var addresses = (List<?>) row.get(6);
     return new Device(
         id,
         kind,
@@ -73,7 +104,7 @@ final class DeviceList {
         Objects.toString(details.get("address"), ""),
         Instant.ofEpochMilli((Long) row.get(1)),
         Instant.ofEpochMilli((Long) row.get(2)),
-        id.equals(currentId),
+        keyOf(row).equals(currentKey),
         state.equals("pending"),
         state.equals("machine"),
         count,

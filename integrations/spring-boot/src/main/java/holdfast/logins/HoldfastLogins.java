@@ -3,9 +3,11 @@ package holdfast.logins;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import java.util.List;
+import org.springframework.security.core.userdetails.UserDetails;
 
 /**
  * The bean that lists and ends devices. A user is the result of {@link LoginUserId}, or else a principal's name.
+ * The methods that take an account also find its logins under a former name, if it has getId().
  *
  * <p>A method that needs a login throws InsufficientAuthenticationException without one, as {@link #end} and
  * {@link #endOthers} also do unless {@link #isConfirmed}. Spring Security then shows its login form. A failed command
@@ -27,7 +29,12 @@ public class HoldfastLogins {
 
   /** Lists any user's devices, as for an administrator's page. */
   public List<Device> devicesOf(String user) {
-    return records.list(user, "").devices();
+    return records.list(identityOf(user), null).devices();
+  }
+
+  /** Lists the devices of the user who has this principal. */
+  public List<Device> devicesOf(UserDetails account) {
+    return records.list(users.identityOf(account), null).devices();
   }
 
   /** Logs out one device of the request's user. Returns false if the user has no device with this ID. */
@@ -52,9 +59,12 @@ public class HoldfastLogins {
 
   /** Does the same with a reason for the history, such as "password-change" or "account-deleted". */
   public long endAll(String user, String reason) {
-    var logins = LoginsFilter.current();
-    if (logins != null) logins.chain.beforeEndAll(user);
-    return records.endAll(user, reason);
+    return endAll(identityOf(user), reason);
+  }
+
+  /** Logs out the user who has this principal, with a reason for the history. */
+  public long endAll(UserDetails account, String reason) {
+    return endAll(users.identityOf(account), reason);
   }
 
   /** Whether the user has logged in with credentials, or confirmed them, in the last ten minutes. */
@@ -91,6 +101,20 @@ public class HoldfastLogins {
       throw new LoginsException("a tenant's transition needs its name, and a bean LoginUserId that names its users.");
     }
     return records.beginTransition(users, lifetime, tenant);
+  }
+
+  private long endAll(Identity identity, String reason) {
+    var logins = LoginsFilter.current();
+    if (logins != null) logins.chain.beforeEndAll(identity.name());
+    return records.endAll(identity, null, reason);
+  }
+
+  /** Only the request's own logins tell which alias belongs to a name. */
+  private static Identity identityOf(String user) {
+    var logins = LoginsFilter.current();
+    var state = logins == null ? SessionState.ANONYMOUS : logins.session.state();
+    int at = state.indexOf(user);
+    return new Identity(user, at < 0 ? null : state.chain().get(at).alias());
   }
 
   private OwnDevices devicesIn(HttpServletRequest request) {

@@ -31,7 +31,6 @@ import org.springframework.session.config.SessionRepositoryCustomizer;
 import org.springframework.session.data.redis.RedisIndexedSessionRepository;
 import org.springframework.session.data.redis.RedisSessionMapper;
 import org.springframework.session.data.redis.RedisSessionRepository;
-import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Applies the starter to all security filter chains of an application. */
@@ -40,7 +39,6 @@ import org.springframework.util.function.SingletonSupplier;
 @Import(Reconnection.class)
 public class HoldfastLoginsAutoConfiguration {
   private static final String TEST_PROPERTY = "org.springframework.boot.test.context.SpringBootTestContextBootstrapper";
-  private static final String TENANT_RESOLVER = "org.hibernate.context.spi.CurrentTenantIdentifierResolver";
 
   @Bean
   @Lazy(false)
@@ -60,13 +58,16 @@ public class HoldfastLoginsAutoConfiguration {
     var ids = SingletonSupplier.of(() -> context.getBean(LoginUserId.class));
     var limits = SingletonSupplier.of(() -> context.getBean(LoginLimit.class));
     boolean hasIds = has(context, LoginUserId.class);
-    if (!hasIds && hasTenants(context)) {
-      LogFactory.getLog(HoldfastLogins.class).warn("Holdfast logins: this application has tenants. Declare a bean"
-          + " LoginUserId, or two tenants' users with the same name see and end each other's devices.");
-    }
     return new Users(
         hasIds ? user -> ids.obtain().of(user) : null,
         has(context, LoginLimit.class) ? user -> limits.obtain().of(user) : user -> properties.limit());
+  }
+
+  @Bean
+  SmartInitializingSingleton holdfastTenantCheck(Users users, ApplicationContext context) {
+    return () -> {
+      if (users.ids() == null) Tenants.refuseIn(context);
+    };
   }
 
   @Bean
@@ -75,18 +76,12 @@ public class HoldfastLoginsAutoConfiguration {
   }
 
   @Bean
-  TransitionCommand holdfastTransitionCommand(HoldfastLogins logins, ApplicationContext context) {
-    return new TransitionCommand(logins, context);
+  TransitionCommand holdfastTransitionCommand(HoldfastLogins logins, Users users, ApplicationContext context) {
+    return new TransitionCommand(logins, users, context);
   }
 
   private static boolean has(ApplicationContext context, Class<?> type) {
     return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(context, type, true, false).length > 0;
-  }
-
-  private static boolean hasTenants(ApplicationContext context) {
-    var loader = context.getClassLoader();
-    return ClassUtils.isPresent(TENANT_RESOLVER, loader)
-        && has(context, ClassUtils.resolveClassName(TENANT_RESOLVER, loader));
   }
 
   private static Server standIn(Environment environment) {

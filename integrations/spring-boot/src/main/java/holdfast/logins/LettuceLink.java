@@ -11,6 +11,7 @@ import io.lettuce.core.SslVerifyMode;
 import io.lettuce.core.TimeoutOptions;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.cluster.api.async.RedisClusterAsyncCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.output.ByteArrayOutput;
 import io.lettuce.core.output.CommandOutput;
@@ -23,6 +24,7 @@ import io.lettuce.core.resource.Delay;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -35,8 +37,6 @@ import org.springframework.util.StringUtils;
  */
 record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, SharedConnection connection)
     implements RedisServer.Link {
-  /** Outlasts the proxy's timeout. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final ByteArrayCodec BYTES = ByteArrayCodec.INSTANCE;
 
   private record Keyword(String text) implements ProtocolKeyword {
@@ -53,7 +53,7 @@ record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, SharedConnec
 
   static RedisServer.Link at(String url) {
     var uri = parse(url);
-    uri.setTimeout(TIMEOUT);
+    uri.setTimeout(RedisServer.TIMEOUT);
     return single(uri, SslOptions.create());
   }
 
@@ -73,8 +73,20 @@ record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, SharedConnec
     return resources.reconnectDelay(Delay.exponential(Duration.ZERO, Duration.ofSeconds(1), 2, TimeUnit.MILLISECONDS));
   }
 
+  /** Uses the application's connection. An interruption withdraws the command, which must not run later. */
+  static @Nullable Object sendOver(RedisClusterAsyncCommands<byte[], byte[]> commands, String command, byte[][] words)
+      throws ExecutionException, InterruptedException {
+    RedisServer.requireAwaited();
+    var reply = commands.dispatch(new Keyword(command), outputOf(command), new CommandArgs<>(BYTES).addKeys(words));
+    try {
+      return reply.get();
+    } finally {
+      reply.cancel(true);
+    }
+  }
+
   /** Lettuce must be told the type of the reply to a command that it does not know. */
-  static CommandOutput<byte[], byte[], ?> outputOf(String command) {
+  private static CommandOutput<byte[], byte[], ?> outputOf(String command) {
     return switch (command) {
       case "SESSION.LIST" -> new NestedMultiOutput<>(BYTES);
       case "SESSION.CREATE", "GET", "SET" -> new ByteArrayOutput<>(BYTES);
@@ -119,7 +131,7 @@ record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, SharedConnec
     var uri = settings.url() == null ? hostOf(settings) : parse(settings.url());
     if (settings.ssl().isOn()) uri.setSsl(true);
     if (!settings.ssl().verifyHostname()) uri.setVerifyPeer(SslVerifyMode.CA);
-    uri.setTimeout(Objects.requireNonNullElse(settings.timeout(), TIMEOUT));
+    uri.setTimeout(Objects.requireNonNullElse(settings.timeout(), RedisServer.TIMEOUT));
     return uri;
   }
 

@@ -38,17 +38,36 @@ final class LoginChain {
 
   /** Makes this chain the request's, if all of its records exist. */
   boolean admit(SessionState loaded) {
-    if (!loaded.chain().stream().allMatch(this::admits)) return false;
+    if (!admitsAll(loaded, loaded.chain().size())) return false;
     boolean isOfTestHelper = records.isStandIn() && loaded.current() != null && !loaded.current().hasSecret();
     session.adopt(isOfTestHelper ? loaded.confirmed() : loaded);
+    if (loaded.isRemembered()) outlast(session.ttlS());
     return true;
   }
 
-  /** Checks one record, and logs a refusal. */
+  /** Checks the first records of a chain. A missing one ends the impersonations that depend on it. */
+  boolean admitsAll(SessionState state, int count) {
+    var logins = state.chain();
+    for (int at = 0; at < count; at++) {
+      if (exists(state, logins.get(at))) continue;
+      logRefusal(logins.get(at));
+      var later = logins.subList(at + 1, logins.size()).stream().filter(Login::hasSecret);
+      later.forEach(login -> records.end(login, Reasons.IMPERSONATION_END));
+      return false;
+    }
+    return true;
+  }
+
+  /** Checks a login that only a "remember me" cookie presents, and logs a refusal. */
   boolean admits(Login login) {
-    if (exists(login)) return true;
+    if (records.check(login, client.address(), login.hasSecret())) return true;
     logRefusal(login);
     return false;
+  }
+
+  /** The state of a session that a "remember me" cookie has begun. */
+  SessionState remembered(Login login, long durationS) {
+    return new SessionState(List.of(login), 0, durationS, login.hasSecret() ? records.expiryOf(login) : 0);
   }
 
   boolean has(String user) {
@@ -66,7 +85,7 @@ final class LoginChain {
   /** A login of a user whom the chain has keeps that user's record, and ends the impersonations that follow it. */
   SessionState returnTo(String user) {
     var from = admitted();
-    return from.isOf(user) ? from : new SessionState(cutAfter(from.indexOf(user)), 0, from.ttlS());
+    return from.isOf(user) ? from : from.with(cutAfter(from.indexOf(user)), 0);
   }
 
   /** A login without credentials is a device in an anonymous request, and otherwise an impersonation. */
@@ -74,47 +93,69 @@ final class LoginChain {
     var from = admitted();
     var administrator = users.administratorOf(authentication);
     if (from.current() == null && administrator == null) return newDevice(authentication, ttlS);
+    var identity = users.identityOf(authentication);
+    boolean isRenamed = administrator == null && identity.alias() != null && from.current() != null
+        && identity.alias().equals(from.current().alias());
+    if (isRenamed) return rename(from, authentication, ttlS);
     // SwitchUserFilter ends one impersonation when it starts the next.
     int at = from.indexOf(administrator);
     var next = new ArrayList<>(at < 0 ? from.chain() : cutAfter(at));
-    next.add(create(new Login(users.idOf(authentication), "", true), null, ttlS));
-    return new SessionState(next, 0, from.ttlS());
+    next.add(create(identity, true, null, ttlS));
+    return from.with(next, 0);
   }
 
   /** A login with credentials keeps the device's record if that is its user's, and otherwise replaces the chain. */
   SessionState authenticate(Authentication authentication, long ttlS) {
+    session.abandonImpersonation();
     var state = session.state();
     var device = state.current() == null ? null : state.chain().get(0);
     boolean isLive = device != null && !device.isImpersonation() && !ended.chain().contains(device);
     if (isLive && device.user().equals(users.idOf(authentication))) {
-      return new SessionState(cutAfter(0), System.currentTimeMillis(), state.ttlS());
+      return state.with(cutAfter(0), System.currentTimeMillis());
     }
     for (var login : state.chain()) {
-      if (isNew(login)) discard(login);
+      if (isNew(login)) discard(login, Reasons.REPLACED);
       else records.logOut(login, Reasons.REPLACED);
     }
     return newDevice(authentication, ttlS);
   }
 
-  /** Ends a record of this request, as for a principal that a handler replaces, and spares its user's old logins. */
-  void discard(Login login) {
-    records.end(login, Reasons.REPLACED);
+  /** Ends a login that no browser has, as for a principal that a handler replaces, and spares its user's old logins. */
+  void discard(Login login, String reason) {
+    records.end(login, reason);
   }
 
   void logOut(List<Login> logins, String reason) {
     for (var login : logins) {
       boolean hadEnded = !records.logOut(login, reason) && !endedByItself.contains(login);
-      if (hadEnded) ended = new SessionState(logins, 0, session.state().ttlS());
+      if (hadEnded) ended = session.state().with(logins, 0);
     }
+    session.abandonImpersonation();
     session.adopt(SessionState.ANONYMOUS);
   }
 
-  /** Makes the records outlast this idle time. */
+  /** Makes the records outlast the session's idle time. */
   void outlast(long ttlS) {
     var state = session.state();
-    if (state.current() == null || ttlS <= state.ttlS()) return;
+    if (state.current() == null) return;
+    if (state.isRemembered() ? state.isForgottenWithin(Records.msOf(ttlS)) : ttlS > state.ttlS()) followSession(ttlS);
+  }
+
+  /** From now on, the records expire with the session, and not with a "remember me" cookie. */
+  void followSession(long ttlS) {
+    var state = session.state();
     state.chain().stream().filter(Login::hasSecret).forEach(login -> records.setTtl(login, ttlS));
-    session.store(new SessionState(state.chain(), state.authenticatedMs(), ttlS));
+    long untilMs = Math.min(state.rememberedUntilMs(), System.currentTimeMillis());
+    session.store(new SessionState(state.chain(), state.authenticatedMs(), ttlS, untilMs));
+  }
+
+  /** Makes the device's record expire with a "remember me" cookie of this duration, unless the session lasts longer. */
+  void rememberFor(long durationS, long issuedMs) {
+    var state = session.state();
+    long untilMs = issuedMs + Records.msOf(durationS);
+    if (durationS <= session.ttlS() || untilMs == state.rememberedUntilMs()) return;
+    records.setTtl(state.chain().get(0), durationS);
+    session.store(new SessionState(state.chain(), state.authenticatedMs(), durationS, untilMs));
   }
 
   /** Moves the last record to a new secret, and returns its login. Returns null if the record is gone. */
@@ -128,7 +169,7 @@ final class LoginChain {
   /** A request that ends its own login, as at a change of the password, may log out and in again. */
   void beforeEndAll(String user) {
     var own = session.state().chain().stream().filter(login -> login.user().equals(user));
-    own.filter(this::exists).forEach(endedByItself::add);
+    own.filter(login -> exists(session.state(), login)).forEach(endedByItself::add);
   }
 
   /** Notes that a record of the chain is gone, so that no later login of this request replaces it. */
@@ -148,19 +189,37 @@ final class LoginChain {
   }
 
   private SessionState newDevice(Authentication authentication, long ttlS) {
-    var login = create(Login.withoutSecret(users.idOf(authentication)), users.limitOf(authentication), ttlS);
-    return new SessionState(List.of(login), System.currentTimeMillis(), ttlS);
+    var login = create(users.identityOf(authentication), false, users.limitOf(authentication), ttlS);
+    return new SessionState(List.of(login), System.currentTimeMillis(), ttlS, 0);
   }
 
-  private Login create(Login wanted, @Nullable Integer limit, long ttlS) {
-    var login = records.create(wanted, client, limit, ttlS);
+  /** The account has stored itself under another name. If its login has ended meanwhile, it gets no new one. */
+  private SessionState rename(SessionState from, Authentication authentication, long ttlS) {
+    var old = from.current();
+    var limit = old.isImpersonation() ? null : users.limitOf(authentication);
+    var renamed = create(users.identityOf(authentication), old.isImpersonation(), limit, ttlS);
+    if (!records.end(old, Reasons.REPLACED)) discard(renamed, Reasons.REPLACED);
+    var next = new ArrayList<>(from.chain());
+    next.set(next.size() - 1, renamed);
+    if (old.isImpersonation()) return from.with(next, from.authenticatedMs());
+    return new SessionState(next, from.authenticatedMs(), ttlS, 0);
+  }
+
+  private Login create(Identity identity, boolean isImpersonation, @Nullable Integer limit, long ttlS) {
+    var login = new Login(identity.name(), "", isImpersonation).withNewSecret(identity.alias());
+    records.create(login, client, limit, ttlS);
     created.add(login);
     return login;
   }
 
-  /** A check by the request that has logged in must not count as the browser's return. */
-  private boolean exists(Login login) {
-    return isNew(login) ? records.peek(login) : records.check(login, client.address());
+  /**
+   * A check by the request that has logged in must not count as the browser's return. Only the last login gets the
+   * address, because what looks like an impersonation may be another person's login on this browser.
+   */
+  private boolean exists(SessionState state, Login login) {
+    if (isNew(login)) return records.peek(login);
+    var address = login.equals(state.current()) ? client.address() : null;
+    return records.check(login, address, state.isRemembered() && !login.isImpersonation());
   }
 
   private static void logRefusal(Login login) {

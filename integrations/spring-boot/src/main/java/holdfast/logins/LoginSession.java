@@ -16,6 +16,8 @@ final class LoginSession {
   /** For a session that never expires. Browsers keep no cookie for longer. */
   private static final long FOREVER_S = 400 * 86_400;
 
+  final Leftovers leftovers = new Leftovers();
+
   private final HttpServletRequest request;
   private final HttpServletResponse response;
 
@@ -46,7 +48,10 @@ final class LoginSession {
       synchronized (WebUtils.getSessionMutex(session)) {
         context = session.getAttribute(SPRING_SECURITY_CONTEXT_KEY);
         authentication = Users.authenticationOf(context);
-        stored = SessionState.decode(session.getAttribute(SessionState.ATTRIBUTE));
+        stored = SessionState.in(session::getAttribute);
+        if (authentication != null && (stored.chain().size() > 1 || users.administratorOf(authentication) != null)) {
+          leftovers.noteAllOf(session);
+        }
       }
     } catch (IllegalStateException invalidatedByAnotherRequest) {
       return SessionState.ANONYMOUS;
@@ -55,8 +60,19 @@ final class LoginSession {
     var user = users.idOf(authentication);
     if (stored.isOf(user)) return stored;
     var administrator = users.administratorOf(authentication);
-    if (administrator == null) return new SessionState(List.of(Login.withoutSecret(user)), 0, 0);
-    return new SessionState(List.of(Login.withoutSecret(administrator), new Login(user, "", true)), 0, 0);
+    if (administrator == null) return new SessionState(List.of(Login.withoutSecret(user)), 0, 0, 0);
+    return new SessionState(List.of(Login.withoutSecret(administrator), new Login(user, "", true)), 0, 0, 0);
+  }
+
+  /** The session's idle time, or 0 without a session. */
+  long ttlS() {
+    var session = request.getSession(false);
+    return session == null ? 0 : ttlOf(session);
+  }
+
+  /** Empties the session if the request arrived as an impersonation. */
+  void abandonImpersonation() {
+    leftovers.removeFrom(request.getSession(false));
   }
 
   SessionState state() {
@@ -104,7 +120,7 @@ final class LoginSession {
     var session = request.getSession(false);
     if (session == null) return request.changeSessionId();
     synchronized (WebUtils.getSessionMutex(session)) {
-      var stored = SessionState.decode(session.getAttribute(SessionState.ATTRIBUTE));
+      var stored = SessionState.in(session::getAttribute);
       var own = state.current();
       if (own != null && stored.isOf(own.user()) && !own.equals(stored.current())) {
         throw new IllegalStateException("Another request has replaced this session's login");
@@ -135,7 +151,7 @@ final class LoginSession {
         requireUncommitted();
         request.changeSessionId();
       }
-      session.setAttribute(SessionState.ATTRIBUTE, next.encode());
+      next.writeTo(session);
     }
     state = next;
   }

@@ -9,8 +9,7 @@ record OwnDevices(RequestLogins logins, Records records) {
   private static final long CONFIRMATION_MS = 600_000;
 
   List<Device> list() {
-    var login = logins.current();
-    return records.list(login.user(), login.id()).devices();
+    return records.list(logins.identity(), logins.current()).devices();
   }
 
   void confirm() {
@@ -24,8 +23,8 @@ record OwnDevices(RequestLogins logins, Records records) {
 
   boolean end(String id) {
     var login = confirmed();
-    recheck(logins.session.state().chain());
-    boolean hasEnded = records.endDevice(login, id);
+    recheck(logins.session.state().chain().size());
+    boolean hasEnded = records.endDevice(logins.identity(), login, id);
     if (id.equals(login.id())) logins.clear();
     return hasEnded;
   }
@@ -36,14 +35,14 @@ record OwnDevices(RequestLogins logins, Records records) {
     logins.session.requireUncommitted();
     var state = logins.session.state();
     var chain = new ArrayList<>(state.chain().subList(0, state.chain().size() - 1));
-    recheck(chain);
+    recheck(chain.size());
     var renewed = logins.chain.renew(login);
     if (renewed == null) throw refusal();
     chain.add(renewed);
-    logins.session.store(new SessionState(chain, state.authenticatedMs(), state.ttlS()));
+    logins.session.store(state.with(chain, state.authenticatedMs()));
     logins.cookies.reissue();
     logins.issueCompanion();
-    return records.endOthers(renewed, reason);
+    return records.endAll(logins.identity(), renewed, reason);
   }
 
   private Login confirmed() {
@@ -52,8 +51,8 @@ record OwnDevices(RequestLogins logins, Records records) {
     return login;
   }
 
-  private void recheck(List<Login> chain) {
-    if (!chain.stream().allMatch(logins.chain::admits)) throw refusal();
+  private void recheck(int count) {
+    if (!logins.chain.admitsAll(logins.session.state(), count)) throw refusal();
   }
 
   private InsufficientAuthenticationException refusal() {

@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +15,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.json.JsonWriter;
 
@@ -24,68 +25,97 @@ final class Records {
   private static final int HEADER_LENGTH_MAX = 256;
   /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
   private static final long TTL_MS_PER_S = 1_020;
-  private static final long OLDER_PROXY_NS = Duration.ofMinutes(1).toNanos();
   private static final int TRANSITION_THREADS = 32;
   private static final int TRANSITION_BATCH = 1_000;
 
   private final Server server;
   private final HoldfastLoginsProperties properties;
-  private final String prefix;
-  /** Until then, checks and endings have the form that an older proxy knows. */
-  private volatile long plainUntilNs = System.nanoTime();
+
+  /** One of the one or two records of a login. */
+  private record Entry(String key, Owner owner) {}
 
   Records(Server server, HoldfastLoginsProperties properties) {
     this.server = server;
     this.properties = properties;
-    this.prefix = properties.prefix() + "login:";
   }
 
   boolean isStandIn() {
     return server instanceof StandIn;
   }
 
-  /** Returns the login with its new secret. */
-  Login create(Login wanted, Client client, @Nullable Integer limit, long ttlS) {
-    var login = wanted.withNewSecret();
+  /** The time for which a record lasts if its login lasts this long. */
+  static long msOf(long ttlS) {
+    return ttlS * TTL_MS_PER_S;
+  }
+
+  void create(Login login, Client client, @Nullable Integer limit, long ttlS) {
     var agent = cleaned(client.agent());
     var address = properties.addresses() ? cleaned(client.address()) : "";
-    var value = JsonWriter.standard().writeToString(Map.of("agent", agent, "address", address));
-    var words = new ArrayList<>(List.of(keyOf(login), login.user(), value, "PX", ttlOf(ttlS), "AGENT", agent));
-    if (properties.lifetime() != null) words.addAll(List.of("LIFETIME", "" + properties.lifetime().toMillis()));
-    if (limit != null && !client.isMachine()) words.addAll(List.of("LIMIT", "" + limit, "PREFIX", prefix + "d"));
-    var options = new ArrayList<>(addressOption(address));
-    if (!login.isImpersonation()) options.add(client.isMachine() ? "MACHINE" : "PENDING");
-    sendNewer("SESSION.CREATE", words, options);
-    return login;
+    var entries = entriesOf(login);
+    for (var entry : entries) {
+      var details = new HashMap<>(Map.of("agent", agent, "address", address));
+      for (var other : entries) if (other != entry) details.put(DeviceList.TWIN, prefixOf(other.owner()));
+      var value = JsonWriter.standard().writeToString(details);
+      var words = wordsOf(entry, value, "PX", "" + msOf(ttlS), "AGENT", agent);
+      if (properties.lifetime() != null) words.addAll(List.of("LIFETIME", "" + properties.lifetime().toMillis()));
+      if (limit != null && !client.isMachine()) {
+        words.addAll(List.of("LIMIT", "" + limit, "PREFIX", prefixOf(entry.owner()) + "d"));
+      }
+      words.addAll(addressOption(address));
+      if (!login.isImpersonation()) words.add(client.isMachine() ? "MACHINE" : "PENDING");
+      server.send("SESSION.CREATE", words.toArray(String[]::new));
+    }
   }
 
-  /** Returns whether the record exists. It counts as the browser's return, which makes a pending login a device. */
-  boolean check(Login login, @Nullable String address) {
-    var options = addressOption(login.hasSecret() ? cleaned(address) : "");
-    return number("SESSION.CHECK", List.of(keyOf(login), login.user()), options) != 0;
+  /** Returns whether the login exists. It counts as the browser's return, which makes a pending login a device. */
+  boolean check(Login login, @Nullable String address, boolean keepsExpiry) {
+    var entries = entriesOf(login);
+    for (var entry : entries) {
+      var words = wordsOf(entry);
+      if (keepsExpiry) words.add("KEEPTTL");
+      words.addAll(addressOption(login.hasSecret() ? cleaned(address) : ""));
+      if (number("SESSION.CHECK", words) != 0) continue;
+      // Otherwise the first record would count as just used, and a limit would prefer it to a live one.
+      if (entry != entries.get(0)) endKey(entries.get(0).key(), Reasons.APPLICATION);
+      return false;
+    }
+    return true;
   }
 
-  /** Returns whether the record exists, without counting that as its use. */
+  /** Returns whether the login exists, without counting that as its use. */
   boolean peek(Login login) {
-    return number("EXISTS", keyOf(login)) != 0;
+    return entriesOf(login).stream().allMatch(entry -> exists(entry.key()));
+  }
+
+  /** When the login expires unless it is used, or 0 if that is unknown. */
+  long expiryOf(Login login) {
+    long nowMs = System.currentTimeMillis();
+    long leftMs = number("PTTL", List.of(keyOf(login)));
+    return leftMs > 0 ? nowMs + leftMs : 0;
   }
 
   /** A pending login stays pending. */
   void setTtl(Login login, long ttlS) {
-    number("SESSION.CHECK", keyOf(login), login.user(), "PX", ttlOf(ttlS));
+    for (var entry : entriesOf(login)) number("SESSION.CHECK", wordsOf(entry, "PX", "" + msOf(ttlS)));
   }
 
-  /** Moves the record to a new secret. Returns null if it is gone. */
+  /** Moves the login to a new secret. Returns null if it is gone. */
   @Nullable Login renew(Login login) {
-    var renewed = login.withNewSecret();
-    return number("SESSION.RENAME", keyOf(login), keyOf(renewed), login.user()) == 0 ? null : renewed;
+    var renewed = login.withNewSecret(login.alias());
+    var targets = entriesOf(renewed).iterator();
+    for (var entry : entriesOf(login)) {
+      if (number("SESSION.RENAME", List.of(entry.key(), targets.next().key(), entry.owner().user())) == 0) return null;
+    }
+    return renewed;
   }
 
-  /** Marks the device with the ID {@code currentId}, which may be empty. */
-  DeviceList list(String user, String currentId) {
-    var words = List.of(user, "PREFIX", prefix, "WITHVALUES");
-    var rows = sendNewer("SESSION.LIST", words, List.of("WITHSTATE", "WITHADDRESSES"));
-    return new DeviceList((List<?>) rows, prefix, currentId);
+  DeviceList list(Identity identity, @Nullable Login current) {
+    var rows = new ArrayList<List<?>>();
+    for (var owner : identity.owners()) {
+      String[] words = {owner.user(), "PREFIX", prefixOf(owner), "WITHVALUES", "WITHSTATE", "WITHADDRESSES"};
+      for (var row : (List<?>) server.send("SESSION.LIST", words)) rows.add((List<?>) row);
+    }
+    return new DeviceList(rows, current == null ? "" : keyOf(current), this::exists);
   }
 
   /** Returns false if somebody else had already ended the login. */
@@ -95,31 +125,43 @@ final class Records {
     return login.hasSecret() ? end(login, reason) : existed;
   }
 
-  /** Ends this record alone, and returns whether it existed. */
+  /** Ends this login alone, and returns whether it existed. */
   boolean end(Login login, String reason) {
-    return endKey(keyOf(login), reason) > 0;
+    var entries = entriesOf(login);
+    return entries.stream().mapToLong(entry -> endKey(entry.key(), reason)).sum() == entries.size();
   }
 
   /** Ends every record that the device stands for in the list, and returns whether the user had this device. */
-  boolean endDevice(Login current, String id) {
+  boolean endDevice(Identity identity, Login current, String id) {
     if (!ID.matcher(id).matches()) return false;
     boolean hadTransition = end(Login.withoutSecret(current.user()), Reasons.OTHER_DEVICE);
     if (id.equals(Login.withoutSecret(current.user()).id())) return hadTransition;
     // A cluster client cannot delete keys of several slots with one command.
-    var ids = list(current.user(), current.id()).idsWith(id);
-    return ids.stream().mapToLong(one -> endKey(prefix + one, Reasons.OTHER_DEVICE)).sum() > 0;
+    var keys = list(identity, current).keysWith(id);
+    return keys.stream().mapToLong(key -> endKey(key, Reasons.OTHER_DEVICE)).sum() > 0;
   }
 
-  long endOthers(Login kept, String reason) {
-    var words = List.of(kept.user(), "PREFIX", prefix, "EXCEPT", keyOf(kept));
-    return number("SESSION.DELUSER", words, List.of("REASON", reason));
+  /** Ends the user's logins, except for any that is to be kept, and returns their number. */
+  long endAll(Identity identity, @Nullable Login kept, String reason) {
+    // With an alias, the number of records is not that of logins.
+    var listed = identity.alias() == null ? null : list(identity, kept).devices();
+    var spared = kept == null ? List.<Entry>of() : entriesOf(kept);
+    long count = 0;
+    for (var owner : identity.owners()) {
+      var words = new ArrayList<>(List.of(owner.user(), "PREFIX", prefixOf(owner)));
+      for (var entry : spared) if (entry.owner().equals(owner)) words.addAll(List.of("EXCEPT", entry.key()));
+      words.addAll(List.of("REASON", reason));
+      count += number("SESSION.DELUSER", words);
+    }
+    return listed == null ? count : listed.stream().filter(one -> !one.isCurrent()).mapToLong(Device::count).sum();
   }
 
-  long endAll(String user, String reason) {
-    return number("SESSION.DELUSER", List.of(user, "PREFIX", prefix), List.of("REASON", reason));
-  }
-
-  long beginTransition(Iterable<String> users, Duration lifetime, @Nullable String tenant) {
+  long beginTransition(Iterable<String> given, Duration lifetime, @Nullable String tenant) {
+    var users = new LinkedHashSet<String>();
+    given.forEach(users::add);
+    if (users.isEmpty() || users.contains(null) || users.contains("")) {
+      throw new LoginsException("the transition got no user, or an empty one. Pass the users of all accounts.");
+    }
     var plainMarker = properties.prefix() + "transition";
     var marker = tenant == null ? plainMarker : plainMarker + ":" + tenant;
     if (server.send("GET", plainMarker) != null || server.send("GET", marker) != null) {
@@ -146,8 +188,7 @@ final class Records {
     } finally {
       threads.shutdownNow();
     }
-    // An empty list is probably a mistake, which must not use up the only run.
-    if (count > 0) server.send("SET", marker, Instant.now().toString());
+    server.send("SET", marker, Instant.now().toString());
     return count;
   }
 
@@ -156,46 +197,37 @@ final class Records {
   }
 
   private long endKey(String key, String reason) {
-    return number("SESSION.END", List.of(key), List.of("REASON", reason));
+    return number("SESSION.END", List.of(key, "REASON", reason));
   }
 
-  /** A proxy of 0.10.0 refuses the newer options, and has then done nothing, so this repeats the command without. */
-  private @Nullable Object sendNewer(String command, List<String> words, List<String> options) {
-    try {
-      return server.send(command, Stream.concat(words.stream(), options.stream()).toArray(String[]::new));
-    } catch (UnknownCommandException error) {
-      if (options.isEmpty()) throw error;
-      var reply = sendPlain(command, words);
-      plainUntilNs = System.nanoTime() + OLDER_PROXY_NS;
-      return reply;
-    }
+  private boolean exists(String key) {
+    return number("EXISTS", List.of(key)) != 0;
   }
 
-  private @Nullable Object sendPlain(String command, List<String> words) {
-    return server.send(command.equals("SESSION.END") ? "DEL" : command, words.toArray(String[]::new));
-  }
-
-  /** For checks and endings, which should cost one command on an older proxy too. */
-  private long number(String command, List<String> words, List<String> options) {
-    boolean isOlder = System.nanoTime() - plainUntilNs < 0;
-    return integer(command, isOlder ? sendPlain(command, words) : sendNewer(command, words, options));
-  }
-
-  private long number(String command, String... words) {
-    return integer(command, server.send(command, words));
-  }
-
-  private static long integer(String command, @Nullable Object reply) {
-    if (reply instanceof Long number) return number;
+  private long number(String command, List<String> words) {
+    if (server.send(command, words.toArray(String[]::new)) instanceof Long number) return number;
     throw new LoginsException("the reply to " + command + " is not an integer.");
   }
 
-  private String keyOf(Login login) {
-    return prefix + login.id();
+  private List<Entry> entriesOf(Login login) {
+    var first = new Entry(keyOf(login), Owner.named(login.user()));
+    var alias = login.alias();
+    if (alias == null) return List.of(first);
+    return List.of(first, new Entry(prefixOf(alias) + Login.twinOf(login.id()), alias));
   }
 
-  private static String ttlOf(long ttlS) {
-    return "" + ttlS * TTL_MS_PER_S;
+  private String keyOf(Login login) {
+    return prefixOf(Owner.named(login.user())) + login.id();
+  }
+
+  private String prefixOf(Owner owner) {
+    return properties.prefix() + owner.scope() + "login:";
+  }
+
+  private static List<String> wordsOf(Entry entry, String... more) {
+    var words = new ArrayList<>(List.of(entry.key(), entry.owner().user()));
+    words.addAll(List.of(more));
+    return words;
   }
 
   private static String cleaned(@Nullable String header) {

@@ -35,7 +35,8 @@ record RedisSettings(
     // If these were ignored, the token would go to the default address.
     for (var name : List.of("spring.data.redis.sentinel.master", "spring.data.redis.masterreplica.nodes")) {
       if (binder.bind(name, String[].class).isBound()) {
-        throw new LoginsException(name + " needs the dependency spring-boot-starter-data-redis.");
+        throw new LoginsException(name + " needs spring-boot-starter-data-redis with Lettuce or Jedis."
+            + " Otherwise set holdfast.logins.url.");
       }
     }
     return binder.bindOrCreate("spring.data.redis", RedisSettings.class);

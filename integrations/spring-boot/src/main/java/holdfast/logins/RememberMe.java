@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.security.web.authentication.rememberme.AbstractRememberMeServices;
 import org.springframework.security.web.authentication.rememberme.RememberMeAuthenticationFilter;
+import org.springframework.security.web.authentication.rememberme.TokenBasedRememberMeServices;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.web.util.WebUtils;
 
@@ -57,6 +58,10 @@ final class RememberMe {
 
   boolean is(Cookie cookie) {
     return name.equals(cookie.getName());
+  }
+
+  boolean isSigned() {
+    return services instanceof TokenBasedRememberMeServices;
   }
 
   boolean isIn(HttpServletRequest request) {

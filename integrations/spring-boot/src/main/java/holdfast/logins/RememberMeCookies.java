@@ -18,6 +18,10 @@ final class RememberMeCookies {
   private @Nullable Login remembered;
   /** The "remember me" cookie that the response sets. */
   private @Nullable Cookie issued;
+  /** When the response set that cookie, or 0 if only its companion is new. */
+  private long issuedMs;
+  /** The response deletes a signed cookie. Spring also deletes a stored token for a mere race of two requests. */
+  private boolean isCancelled;
   private boolean isHidden;
 
   RememberMeCookies(HttpServletRequest request, HttpServletResponse response, List<RememberMe> rememberMes) {
@@ -52,6 +56,14 @@ final class RememberMeCookies {
     return login;
   }
 
+  /** The login of the request's cookies, if the response deletes or replaces them, and the session does not have it. */
+  @Nullable Login takeDropped(SessionState state) {
+    boolean isReplaced = issuedMs > 0 && state.current() != null;
+    return remembered != null && (isCancelled || isReplaced) && !state.chain().contains(remembered)
+        ? takeRemembered()
+        : null;
+  }
+
   long presentedDurationS() {
     var cookie = presented();
     return cookie == null ? 0 : RememberMe.durationS(cookie);
@@ -61,6 +73,8 @@ final class RememberMeCookies {
   boolean notice(Cookie cookie) {
     if (!isRememberMe(cookie)) return false;
     issued = cookie.getMaxAge() == 0 ? null : cookie;
+    issuedMs = issued == null ? 0 : System.currentTimeMillis();
+    isCancelled = issued == null && rememberMes.stream().anyMatch(one -> one.is(cookie) && one.isSigned());
     if (issued == null) response.addCookie(RememberMe.companionOf(cookie, ""));
     return isIssued();
   }
@@ -72,6 +86,14 @@ final class RememberMeCookies {
 
   boolean isIssued() {
     return issued != null;
+  }
+
+  boolean isCancelled() {
+    return isCancelled;
+  }
+
+  long issuedMs() {
+    return issuedMs;
   }
 
   long issuedDurationS() {

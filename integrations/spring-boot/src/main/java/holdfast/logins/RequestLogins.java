@@ -123,6 +123,7 @@ final class RequestLogins {
 
   /** A session that has lost its user is logged out, unless the request has stored the user again, as in a new one. */
   void settle() {
+    if (!hasFailed) failingClosed(this::settleCookies);
     if (session.state().current() == null) return;
     if (session.hasLostUser()) logOut(Reasons.APPLICATION);
     else if (filterLogin.isSaved()) saveChangedContext();
@@ -133,6 +134,15 @@ final class RequestLogins {
     var login = session.state().current();
     if (login == null || session.hasLostUser() || hasFailed) throw noLogin();
     return login;
+  }
+
+  /** The names of the request's user. Her principal may have an alias that an older login lacks. */
+  Identity identity() {
+    var login = current();
+    var authentication = Users.authenticationOf(session.context());
+    boolean isDerived = login.alias() == null && authentication != null;
+    var derived = isDerived ? users.identityOf(authentication) : null;
+    return derived != null && derived.name().equals(login.user()) ? derived : new Identity(login.user(), login.alias());
   }
 
   /** Logs the request out without Spring's own logout, which would revoke the "remember me" tokens of all devices. */
@@ -146,7 +156,9 @@ final class RequestLogins {
   void issueCompanion() {
     var logins = session.state().chain();
     if (!cookies.isIssued() || logins.isEmpty() || !logins.get(0).hasSecret()) return;
-    chain.outlast(cookies.issuedDurationS());
+    long durationS = cookies.issuedDurationS();
+    if (cookies.issuedMs() > 0) chain.rememberFor(durationS, cookies.issuedMs());
+    else if (session.state().rememberedUntilMs() == 0) chain.rememberFor(durationS, System.currentTimeMillis());
     cookies.addCompanion(logins.get(0));
   }
 
@@ -156,6 +168,14 @@ final class RequestLogins {
 
   boolean hasUnsavedLogin() {
     return filterLogin.unsavedUser() != null;
+  }
+
+  /** Spring deletes a cookie that it rejects, and any cookie after a wrong password. */
+  private void settleCookies() {
+    var dropped = cookies.takeDropped(session.state());
+    if (dropped != null) chain.discard(dropped, Reasons.APPLICATION);
+    boolean isForgotten = cookies.isCancelled() && session.state().isRemembered() && !session.hasLostUser();
+    if (isForgotten && session.ttlS() > 0) chain.followSession(session.ttlS());
   }
 
   private SessionState stateFor(Authentication authentication, long ttlS) {
@@ -172,7 +192,7 @@ final class RequestLogins {
   /** "Remember me" services can return a class of their own, which {@link #save} has taken for a fresh login. */
   private void undoFreshLogin(String user) {
     try {
-      chain.discard(current());
+      chain.discard(current(), Reasons.REPLACED);
       session.store(rememberedState(user));
     } catch (RuntimeException refusal) {
       session.invalidate();
@@ -182,7 +202,7 @@ final class RequestLogins {
   }
 
   private SessionState rememberedState(String user) {
-    return new SessionState(List.of(rememberedLogin(user)), 0, cookies.presentedDurationS());
+    return chain.remembered(rememberedLogin(user), cookies.presentedDurationS());
   }
 
   /** Spring's filter catches the exception, deletes its cookie, and continues without a user. */

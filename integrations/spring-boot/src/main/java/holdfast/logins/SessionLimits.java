@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CopyOnWriteArraySet;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.security.core.Authentication;
@@ -68,16 +67,16 @@ final class SessionLimits implements BeanPostProcessor {
   private void expireIfEnded(SessionRegistry registry, SessionInformation session) {
     var chain = inMemory.contains(registry)
         ? chains.getOrDefault(session, List.of())
-        : SessionState.decode(HAS_SPRING_SESSION ? Repository.stateOf(session, beans) : null).chain();
+        : HAS_SPRING_SESSION ? Repository.stateOf(session, beans).chain() : List.<Login>of();
     if (!chain.stream().allMatch(beans.getBean(Records.class)::peek)) session.expireNow();
   }
 
   /** A class of its own, because an application may lack Spring Session. */
   private static final class Repository {
-    static @Nullable Object stateOf(SessionInformation information, BeanFactory beans) {
+    static SessionState stateOf(SessionInformation information, BeanFactory beans) {
       SessionRepository<?> repository = beans.getBeanProvider(SessionRepository.class).getIfUnique();
       var session = repository == null ? null : repository.findById(information.getSessionId());
-      return session == null ? null : session.getAttribute(SessionState.ATTRIBUTE);
+      return session == null ? SessionState.ANONYMOUS : SessionState.in(session::getAttribute);
     }
   }
 }

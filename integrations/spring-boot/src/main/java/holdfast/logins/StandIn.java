@@ -75,12 +75,14 @@ final class StandIn implements Server {
     return switch (command) {
       case "SESSION.CREATE" -> create(words, nowMs);
       case "SESSION.CHECK" -> {
-        var option = words.length > 2 ? words[2] : "";
-        long reply = check(words[0], words[1], !option.equals("PX"), nowMs);
-        if (reply == 1 && option.equals("ADDRESS")) entries.get(words[0]).noteAddress(words[3], nowMs);
+        var options = List.of(words).subList(2, words.length);
+        long reply = check(words[0], words[1], !options.contains("PX"), nowMs);
+        int at = options.indexOf("ADDRESS");
+        if (reply == 1 && at >= 0) entries.get(words[0]).noteAddress(options.get(at + 1), nowMs);
         yield reply;
       }
       case "EXISTS" -> ended.contains(words[0]) ? 0L : 1L;
+      case "PTTL" -> -1L;
       case "SESSION.RENAME" -> rename(words[0], words[1], words[2], nowMs);
       case "SESSION.LIST" -> keysOf(words[0], words[2]).stream().sorted(byAge).map(this::row).toList();
       case "SESSION.DELUSER" -> {

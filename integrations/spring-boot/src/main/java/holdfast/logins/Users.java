@@ -1,11 +1,13 @@
 package holdfast.logins;
 
 import java.security.Principal;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.security.authentication.AnonymousAuthenticationToken;
 import org.springframework.security.authentication.RememberMeAuthenticationToken;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.core.AuthenticatedPrincipal;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContext;
@@ -30,9 +32,18 @@ record Users(@Nullable LoginUserId ids, LoginLimit limits) {
 
   String idOf(Authentication authentication) {
     if (ids == null) return nameOf(authentication);
-    var id = call("LoginUserId", () -> ids.of(authentication));
+    var id = call("the bean LoginUserId", () -> ids.of(authentication));
     if (isId(id) && !id.toString().isEmpty()) return id.toString();
     throw new LoginsException("the bean LoginUserId must return text that is not empty, an integer or a UUID.");
+  }
+
+  Identity identityOf(Authentication authentication) {
+    var name = idOf(authentication);
+    return new Identity(name, ids == null ? call("the principal's getId()", () -> Aliases.of(authentication)) : null);
+  }
+
+  Identity identityOf(UserDetails account) {
+    return identityOf(UsernamePasswordAuthenticationToken.authenticated(account, null, List.of()));
   }
 
   /** For a login that may never reach a session, as in a stateless chain, and then needs no ID. */
@@ -45,7 +56,7 @@ record Users(@Nullable LoginUserId ids, LoginLimit limits) {
   }
 
   @Nullable Integer limitOf(Authentication authentication) {
-    var limit = call("LoginLimit", () -> limits.of(authentication));
+    var limit = call("the bean LoginLimit", () -> limits.of(authentication));
     if (limit != null && limit < 1) throw new LoginsException("the bean LoginLimit must return at least 1, or null.");
     return limit;
   }
@@ -70,15 +81,15 @@ record Users(@Nullable LoginUserId ids, LoginLimit limits) {
     return name;
   }
 
-  private static boolean isId(@Nullable Object id) {
+  static boolean isId(@Nullable Object id) {
     return id instanceof CharSequence || id instanceof Integer || id instanceof Long || id instanceof UUID;
   }
 
-  private static <T> @Nullable T call(String bean, Supplier<T> function) {
+  private static <T> @Nullable T call(String name, Supplier<T> function) {
     try {
       return function.get();
     } catch (RuntimeException error) {
-      throw new LoginsException("the bean " + bean + " failed.", error);
+      throw new LoginsException(name + " failed.", error);
     }
   }
 }

@@ -37,6 +37,7 @@ record WatchedSession(HttpSession session, LoginsFilter filter, RequestLogins lo
       case "setMaxInactiveInterval" -> setMaxInactiveInterval((Integer) arguments[0]);
       case "invalidate" -> {
         logins.session.onUserRemoved();
+        logins.session.leftovers.onInvalidation();
         session.invalidate();
       }
       default -> {
@@ -60,6 +61,7 @@ record WatchedSession(HttpSession session, LoginsFilter filter, RequestLogins lo
     var authentication = Users.authenticationOf(value);
     if (!SPRING_SECURITY_CONTEXT_KEY.equals(name)) {
       if (authentication != null) filter.reportUnseenLogin();
+      logins.session.leftovers.onWrite(name, value);
       session.setAttribute(name, value);
     } else if (authentication == null) {
       session.setAttribute(name, value);

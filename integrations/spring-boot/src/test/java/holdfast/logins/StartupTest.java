@@ -136,6 +136,13 @@ class StartupTest {
   }
 
   @Test
+  void refusesATransitionWithoutUsers() {
+    new ApplicationContextRunner().withConfiguration(STARTER).withPropertyValues(VALID).run(context ->
+        assertThatThrownBy(() -> context.getBean(HoldfastLogins.class).beginTransition(List.of(), Duration.ofDays(1)))
+            .hasMessageContaining("got no user"));
+  }
+
+  @Test
   void refusesWebFlux() {
     new ReactiveWebApplicationContextRunner()
         .withConfiguration(STARTER).withPropertyValues(VALID)

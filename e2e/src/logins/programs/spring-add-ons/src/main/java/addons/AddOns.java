@@ -3,8 +3,8 @@ package addons;
 import com.unboundid.ldap.listener.InMemoryDirectoryServer;
 import com.unboundid.ldap.listener.InMemoryDirectoryServerConfig;
 import com.unboundid.ldap.listener.InMemoryListenerConfig;
-import holdfast.logins.LoginUserId;
 import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpSession;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.List;
@@ -58,8 +58,6 @@ public class AddOns implements WebSocketConfigurer {
     SpringApplication.run(AddOns.class, args);
   }
 
-  // The manual's bean
-
   @Bean
   UserDetailsService users() {
     return Account::new;
@@ -111,10 +109,11 @@ public class AddOns implements WebSocketConfigurer {
         .formLogin(form -> form.successHandler(SILENT))
         .rememberMe(remember -> {})
         .oauth2Login(login -> login.successHandler((request, response, external) -> {
-          var account = new Account(external.getName());
+          if (external.getName().startsWith("kept")) return;
+          var account = new Account("local-" + external.getName());
           var context = SecurityContextHolder.getContext();
           context.setAuthentication(UsernamePasswordAuthenticationToken.authenticated(account, null, List.of()));
-          if (account.getUsername().startsWith("saved")) {
+          if (external.getName().startsWith("saved")) {
             new HttpSessionSecurityContextRepository().saveContext(context, request, response);
           }
           response.sendRedirect("/");
@@ -141,6 +140,12 @@ public class AddOns implements WebSocketConfigurer {
   @GetMapping("/rename/{name}")
   void rename(HttpServletRequest request, @PathVariable String name) {
     new Account(request.getRemoteUser()).renameTo(name);
+  }
+
+  /** The starter's attribute begins with the time of the last authentication. */
+  @GetMapping("/age")
+  void age(HttpSession session) {
+    session.setAttribute("holdfast.logins", ((String) session.getAttribute("holdfast.logins")).replaceFirst("\\d+", "0"));
   }
 
   @GetMapping("/cache")

@@ -9,9 +9,7 @@ import jakarta.servlet.http.HttpSession;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.stream.Stream;
 import org.springframework.security.core.Authentication;
-import org.springframework.util.ReflectionUtils;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
@@ -21,15 +19,6 @@ import org.springframework.web.util.WebUtils;
 @RestController
 record LoginRoutes(HoldfastLogins logins) {
   record Row(@JsonUnwrapped Device device, long createdMs, long lastUsedMs) {}
-
-  /** The application is also compiled with the previous release's starter, which lacks some methods. */
-  @SuppressWarnings("unchecked")
-  private <T> T call(String name, Object... arguments) {
-    var method = Stream.of(HoldfastLogins.class.getMethods())
-        .filter(one -> one.getName().equals(name) && one.getParameterCount() == arguments.length)
-        .findFirst().orElseThrow();
-    return (T) ReflectionUtils.invokeMethod(method, logins, arguments);
-  }
 
   private static String idOf(String name) {
     var tenant = System.getenv().getOrDefault("TENANT", "");
@@ -44,7 +33,7 @@ record LoginRoutes(HoldfastLogins logins) {
 
   @GetMapping("/machine/{name}")
   void machine(HttpServletRequest request, HttpServletResponse response, @PathVariable String name) {
-    call("markAsMachine", request);
+    logins.markAsMachine(request);
     Shop.save(Shop.authenticated(Shop.USERS.loadUserByUsername(name)), request, response);
   }
 
@@ -60,7 +49,7 @@ record LoginRoutes(HoldfastLogins logins) {
       throws IOException {
     Files.writeString(Shop.passwordFile(user.getName()), password);
     logins.confirm(request);
-    call("endOthers", request, "password-change");
+    logins.endOthers(request, "password-change");
     // The old cookie's signature covers the old password.
     if (WebUtils.getCookie(request, "remember-me") != null) Shop.REMEMBER_ME.onLoginSuccess(request, response, user);
   }
@@ -72,7 +61,7 @@ record LoginRoutes(HoldfastLogins logins) {
 
   @GetMapping("/list-of/{user}")
   List<Row> listOf(@PathVariable String user) {
-    return rowsOf(call("devicesOf", idOf(user)));
+    return rowsOf(logins.devicesOf(idOf(user)));
   }
 
   @GetMapping("/end/{id}")
@@ -93,12 +82,12 @@ record LoginRoutes(HoldfastLogins logins) {
   @GetMapping("/reset/{name}")
   void reset(@PathVariable String name) throws IOException {
     Files.writeString(Shop.passwordFile(name), "reset");
-    call("endAll", idOf(name), "password-change");
+    logins.endAll(idOf(name), "password-change");
   }
 
   @GetMapping("/remove/{name}")
   void remove(@PathVariable String name) {
-    call("endAll", idOf(name), "account-deleted");
+    logins.endAll(idOf(name), "account-deleted");
   }
 
   /** The starter's attribute begins with the time of the last authentication. */
