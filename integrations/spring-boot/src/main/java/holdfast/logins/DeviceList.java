@@ -24,6 +24,7 @@ final class DeviceList {
 
   /** The rows of each device, oldest first. */
   private final Map<Object, List<List<?>>> groups = new LinkedHashMap<>();
+  private final List<List<?>> halves = new ArrayList<>();
   private final String currentKey;
 
   /**
@@ -62,6 +63,12 @@ final class DeviceList {
         .toList();
   }
 
+  /** The remaining records of ended devices. A pending record may still be waiting for its second. */
+  List<String> keysOfHalves() {
+    var devices = halves.stream().filter(row -> idOf(row).startsWith("d") && textOf(row.get(5)).isEmpty());
+    return devices.map(DeviceList::keyOf).toList();
+  }
+
   /** A login with two records has ended if either is gone. */
   private List<List<?>> onePerLogin(List<List<?>> rows, Predicate<String> exists) {
     var listed = rows.stream().map(DeviceList::keyOf).collect(Collectors.toSet());
@@ -70,7 +77,8 @@ final class DeviceList {
     for (var row : rows) {
       var twin = twinOf(row);
       boolean isLive = twin == null || keyOf(row).equals(currentKey) || listed.contains(twin) || exists.test(twin);
-      if (isLive && !seen.contains(twin)) kept.add(row);
+      if (!isLive) halves.add(row);
+      else if (!seen.contains(twin)) kept.add(row);
       seen.add(keyOf(row));
     }
     kept.sort(Comparator.comparingLong(row -> (Long) row.get(1)));

@@ -52,6 +52,11 @@ final class Records {
     var agent = cleaned(client.agent());
     var address = properties.addresses() ? cleaned(client.address()) : "";
     var entries = entriesOf(login);
+    if (limit != null && entries.size() > 1) {
+      // An operator ends one record of a device. The limit must not keep the other at the expense of a live device.
+      var halves = list(new Identity(login.user(), login.alias()), null).keysOfHalves();
+      halves.forEach(key -> endKey(key, Reasons.APPLICATION));
+    }
     for (var entry : entries) {
       var details = new HashMap<>(Map.of("agent", agent, "address", address));
       for (var other : entries) if (other != entry) details.put(DeviceList.TWIN, prefixOf(other.owner()));

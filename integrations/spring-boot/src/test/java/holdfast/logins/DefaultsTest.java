@@ -167,6 +167,15 @@ class DefaultsTest {
   }
 
   @Test
+  void countsNoHalfOfALoginForTheLimit() throws Exception {
+    var oldest = new Browser("jo8");
+    for (var name : List.of("joe8", "joe8")) new Browser(name);
+    logins.endAll("joe8");
+    new Browser("jo8");
+    assertThat(oldest.page()).isEqualTo("jo8 on 2");
+  }
+
+  @Test
   void keepsApartOtherClassesAndUnsetIds() throws Exception {
     for (var name : List.of("cy3", "clerk3", "dee0", "eve0")) {
       assertThat(new Browser(name).page()).isEqualTo(name + " on 1");
