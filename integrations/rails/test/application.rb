@@ -24,9 +24,9 @@ class Shop < Rails::Application
 end
 Shop.initialize!
 
-%w[users admins].each do |table|
+%w[users admins clerks].each do |table|
   ActiveRecord::Base.connection.create_table(table) do |columns|
-    columns.string :email, :encrypted_password, :reset_password_token
+    columns.string :email, :encrypted_password, :password_digest, :reset_password_token
     columns.datetime :remember_created_at, :reset_password_sent_at
   end
 end

@@ -71,7 +71,29 @@ class ChainsTest < ActionDispatch::IntegrationTest
   test 'the same account in two scopes is no impersonation' do
     log_in :user
     post '/become', params: { scope: :seller }
-    assert_equal 'd', letters(scope: :seller)
+    assert_equal 'dd', letters(scope: :seller)
+  end
+
+  test "a refusal ends the records that required another scope's login" do
+    log_in :admin
+    post '/become'
+    assert_equal [[nil, nil, nil], ''], [users_without_admin, letters]
+    assert_empty letters('holdfast-impersonator:admin:1')
+  end
+
+  test "an administrator's record gets no address during an impersonation in another scope" do
+    log_in :admin
+    post '/become'
+    get '/', env: { 'REMOTE_ADDR' => '192.0.2.9' }
+    lists = [User, Admin].map { |model| Holdfast::Logins.devices_of(model.first).flat_map(&:addresses) }
+    assert_equal [%w[192.0.2.9 127.0.0.1], %w[127.0.0.1]], lists
+  end
+
+  test 'an impersonation is refused if its session lacks what it requires' do
+    log_in :admin
+    post '/become'
+    post '/forget', params: { key: 'holdfast.user.required' }
+    assert_equal [nil, 1, nil], users
   end
 
   test "a registration does not depend on another scope's login" do
@@ -151,7 +173,51 @@ class EndedImpersonationTest < ActionDispatch::IntegrationTest
     end
   end
 
-  test 'a masquerade that 0.10.0 recorded as a device keeps its way back' do
+  def impersonate_with(contents)
+    post '/become'
+    post '/contents', params: { write: contents }, as: :json
+  end
+
+  def contents = post('/contents') && response.parsed_body
+
+  test 'a logout empties the session, except for its flash and the other logins' do
+    impersonate_with(owner: 1, nested: { owner: 1 }, 'warden.user.user.session': { owner: 1 })
+    post '/leave', params: { scope: :user, notice: 'Goodbye' }
+    assert_equal [{}, 'Goodbye'], [contents, flash[:notice]]
+    assert_equal [nil, 1, nil], users
+  end
+
+  test 'a login that replaces an impersonation keeps only what it writes or needs' do
+    impersonate_with(owner: 1, shop: 5, user_return_to: '/cart', 'warden.user.user.session': { owner: 1 })
+    post '/replace', params: { before: { token: 'new' }, after: { shop: 5 } }, as: :json
+    assert_equal({ 'token' => 'new', 'shop' => 5, 'user_return_to' => '/cart' }, contents)
+    assert_equal [1, 1, nil], users
+  end
+
+  test 'a login that resets the session keeps all that it then writes' do
+    impersonate_with(owner: 1, shop: 5)
+    post '/replace', params: { reset: 1, before: { shop: 5 } }, as: :json
+    assert_equal({ 'shop' => 5 }, contents)
+  end
+
+  test 'a return keeps the session' do
+    post '/clerk'
+    post '/clerk', params: { id: 2, unproven: 1 }
+    post '/contents', params: { write: { shop: 5 } }, as: :json
+    post '/clerk', params: { unproven: 1 }
+    assert_equal [{ 'clerk_id' => 1, 'shop' => 5 }, [nil, 1, 1]], [contents, users]
+  end
+
+  test "an impersonation's session is emptied even if the administrator's browser is remembered" do
+    reset!
+    log_in :user, remember_me: '1'
+    User.create!(id: 2, email: 'bob@example.com', password: 'secret')
+    post '/become', params: { id: 2, owner: 'owner' }
+    post '/forget', params: { key: 'warden.user.user.key' }
+    assert_empty way_back
+  end
+
+  test 'a masquerade that is recorded as a device keeps its way back' do
     post '/become', params: { owner: 'devise_masquerade_owner', omniauth: 1 }
     2.times { assert_equal ['devise_masquerade_owner'], way_back }
   end
@@ -159,34 +225,5 @@ class EndedImpersonationTest < ActionDispatch::IntegrationTest
   test 'the record that stands for the administrators is no device' do
     assert_equal([['holdfast-impersonator:admin:1', 'machine'], ['1', nil]],
                  created { post '/become' }.map { |one| [one.user, one.state] })
-  end
-end
-
-class TenantsTest < ActionDispatch::IntegrationTest
-  include Accounts
-  include Browsers
-  self.app = Shop
-
-  test "an error in the application's function fails the login" do
-    [{ user: ->(_) { raise KeyError } }, { user: ->(_) {} }, { limit: ->(_) { 0 } }].each do |settings|
-      with_settings(**settings) { assert_equal 500, log_in(:user) }
-      assert_equal [nil, nil, nil], users
-    end
-  end
-
-  test "Apartment without the function is reported, and a deletion then spares other tenants' logins" do
-    Object.const_set(:Apartment, Module.new).const_set(:Tenant, Module.new)
-    log = StringIO.new
-    Rails.stub(:logger, Logger.new(log)) do
-      with_settings(user: :id.to_proc) { assert_empty log.string }
-      with_settings do
-        assert_match(/Apartment.*holdfast_logins\.user/, log.string)
-        log_in :user
-        User.first.destroy!
-        assert_equal 1, Holdfast::Logins.devices_of(1, scope: :user).size
-      end
-    end
-  ensure
-    Object.send(:remove_const, :Apartment)
   end
 end

@@ -7,8 +7,10 @@ module Accounts
   def self.included(test)
     test.setup { [User, Admin].each { |model| model.create!(id: 1, email: 'ann@example.com', password: 'secret') } }
     test.teardown do
-      [User, Admin].each(&:delete_all)
-      %i[user admin seller clerk].product([1, 2]) { |scope, id| Holdfast::Logins.end_all_devices(id, scope:) }
+      [User, Admin, Clerk].each(&:delete_all)
+      %i[user admin clerk].product([1, 2, 'holdfast-impersonator:admin:1']) do |scope, id|
+        Holdfast::Logins.end_all_devices(id, scope:)
+      end
     end
   end
 end

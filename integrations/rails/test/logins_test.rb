@@ -26,7 +26,7 @@ class LoginsTest < ActionDispatch::IntegrationTest
   test 'an account has the devices of all scopes of its model' do
     %i[user seller admin].each { |scope| log_in scope }
     assert_equal 2, Holdfast::Logins.devices_of(User.first).size
-    assert_equal 1, Holdfast::Logins.devices_of(User.first, scope: :seller).size
+    assert_equal 2, Holdfast::Logins.devices_of(1, scope: :seller).size
     assert_equal 2, Holdfast::Logins.end_all_devices(User.first)
     assert_equal([0, 0, 1], %i[user seller admin].map { |scope| Holdfast::Logins.devices_of(1, scope:).size })
   end
@@ -296,6 +296,30 @@ class StartupTest < ActiveSupport::TestCase
     assert_match(/set_user/, error.message)
     error = assert_raises(logins::ConfigurationError) { logins::AccountChanges::BeforeCommit.verify(Object, Object) }
     assert_match(/before_committed!.*add_transaction_record/, error.message)
+  end
+end
+
+class ServerErrorsTest < ActiveSupport::TestCase
+  def message_for(error)
+    client = Object.new.tap { |one| one.define_singleton_method(:call) { |*| raise error } }
+    assert_raises(Holdfast::Logins::Error) { Holdfast::Logins::Server.new(-> { client }).set?('key') }.message
+  end
+
+  test 'only an error of the network says that Holdfast cannot be reached' do
+    [Redis::CannotConnectError, Redis::TimeoutError].each { assert_match(/cannot be reached/, message_for(_1)) }
+    [Redis::CommandError, Redis::ProtocolError.new('x'), NameError].each { assert_match(/failed a/, message_for(_1)) }
+  end
+
+  test 'a proxy that lacks an option needs an upgrade' do
+    assert_match(/upgrade/, message_for(Redis::CommandError.new('ERR syntax error')))
+  end
+
+  test 'the times of a session of 100 years are integers' do
+    sent = []
+    client = Object.new.tap { |one| one.define_singleton_method(:call) { |*words| sent.concat(words) } }
+    records = Holdfast::Logins::Records.new(Holdfast::Logins::Server.new(-> { client }), 'a:', '', lifetime: 100.years)
+    records.start(Holdfast::Logins::UserId.new('1'), 100.years, Holdfast::Logins::Client.new, limit: 1, machine: false)
+    %w[PX LIFETIME].each { |name| assert_match(/\A\d{13}\z/, sent[sent.index(name) + 1].to_s) }
   end
 end
 

@@ -11,6 +11,10 @@ class Admin < ActiveRecord::Base
   devise :database_authenticatable, :timeoutable
 end
 
+class Clerk < ActiveRecord::Base
+  has_secure_password
+end
+
 class ApplicationController < ActionController::Base; end
 
 class PagesController < ApplicationController
@@ -24,7 +28,7 @@ class PagesController < ApplicationController
   def devices = render(json: holdfast_logins(params[:scope]).devices.map(&:id))
   def reset = reset_session
   def employee = session.update('employee_id' => 1, "state.#{SecureRandom.hex}" => 1)
-  def forget = session.delete(:clerk_id)
+  def forget = session.delete(params.fetch(:key, :clerk_id))
 
   def remember_first
     remember_me(User.first)
@@ -47,7 +51,7 @@ class PagesController < ApplicationController
   def end_device = holdfast_logins(:user).end_device(params[:id])
 
   def clerk
-    session[:clerk_id] = 1
+    session[:clerk_id] = params.fetch(:id, 1).to_i
     holdfast_logins(:clerk).start(authenticated: !params[:unproven])
   end
 
@@ -71,5 +75,29 @@ class PagesController < ApplicationController
   def remember_only = remember_me(User.first)
   def admins_only = authenticate_admin!
   def way_back = render(json: session.keys.grep(/owner/))
-  def leave = sign_out(params[:scope].to_sym)
+  def support = User.first.update!(password: 'another')
+  def readings = render(json: [session[:clerk_id], session.fetch(:clerk_id, nil), session.dig(*%i[clerk_id])])
+
+  def leave
+    sign_out(params[:scope].to_sym)
+    flash[:notice] = params[:notice] if params[:notice]
+  end
+
+  # Replies what the application itself has in the session.
+  def contents
+    write(:write)
+    own = session.to_hash.reject { |key, _| key.match?(/\A(holdfast|session_id|flash|warden.user.(admin|user.key))/) }
+    render json: own
+  end
+
+  def replace
+    reset_session if current_user && params[:reset]
+    write(:before)
+    sign_in(User.first.tap { |user| user.valid_password?('secret') }, force: true)
+    write(:after)
+  end
+
+  private
+
+  def write(name) = session.update(params.to_unsafe_h.fetch(name, {}).to_hash)
 end

@@ -4,6 +4,7 @@ import { WebSocket } from 'ws';
 import { builtRelease } from '../../built-release.ts';
 import { type Account, type App, PASSWORD } from '../app.ts';
 import { Browser, type Reply } from '../browser.ts';
+import { DevicesPage } from '../devices-page.ts';
 import { DEVICES_MAX, type Site } from '../site.ts';
 
 /** Resolves to Action Cable's first message, which names the user, or to the status of a failed handshake. */
@@ -109,9 +110,38 @@ export async function scopesBesidePreviousRelease(site: Site): Promise<void> {
     await one.call(desk, 'keep/book');
   }
   await deleteAdmin(site, app, admin);
-  // The previous release refuses only the administrator, and drops the session's fields that it does not know.
-  assert.deepEqual(await usersOf(old, desk), [null, ann.name]);
-  assert.equal(await app.user(desk), null, 'the previous release made an impersonation independent');
+  for (const one of [old, app])
+    assert.deepEqual(await usersOf(one, desk.copy()), [null, null], 'an impersonation outlived its administrator');
+}
+
+/** The page of devices asks for the password, or sends a user of single sign-on through her provider. */
+export async function confirmationOnPage(site: Site): Promise<void> {
+  const [app] = await site.pair();
+  for (const hasProvider of [false, true]) {
+    const ann = await app.register();
+    const [laptop, phone] = [await app.addDevice(ann), await app.addDevice(ann)];
+    if (hasProvider) await app.call(laptop, 'link/company');
+    await app.call(laptop, 'age');
+    await using devices = await DevicesPage.open(app, laptop);
+    const { page, endOthers } = devices;
+    const press = (button: typeof endOthers) => Promise.all([page.waitForEvent('load'), button.click()]);
+    const password = page.getByLabel(/password/);
+    await press(endOthers);
+    assert.equal(await page.getByRole('alert').count(), 0, 'the page shows an error too early');
+    if (hasProvider) {
+      assert.equal(await password.count(), 0, 'the page asks a user of single sign-on for a password');
+      await site.assertIn(phone, ann, 'a device ended without a confirmation');
+      await press(page.getByRole('button', { name: /provider/ }));
+    } else {
+      await password.fill('mistyped');
+      await press(endOthers);
+      assert.match(await page.getByRole('alert').innerText(), /wrong/);
+      await site.assertIn(phone, ann, 'a wrong password ended a device');
+      await password.fill(PASSWORD);
+    }
+    await press(endOthers);
+    await site.assertOut(phone, 'a confirmed user could not end a device');
+  }
 }
 
 /** devise_token_auth calls `bypass_sign_in` for each request of a client that keeps no cookies. */

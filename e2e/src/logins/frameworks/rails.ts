@@ -6,6 +6,7 @@ import { Program } from '../../program.ts';
 import type { Variant } from '../cases/index.ts';
 import type { Workspace } from '../framework.ts';
 import { inClone } from '../workspace.ts';
+import { firstScreen, tenantsWithoutSetting } from './rails-application-cases.ts';
 import * as own from './rails-cases.ts';
 import { removals } from './rails-removals.ts';
 
@@ -45,7 +46,7 @@ async function lint(): Promise<void> {
   for (const command of [
     [...stableRuby.command('rubocop'), '--cache', 'false'],
     [stableRuby.ruby, '-e', 'load Gem.activate_bin_path("rbs", "rbs")', '--', '-I', 'sig', 'validate'],
-    [stableRuby.ruby, '-Ilib', '-r./test/chains_test', 'test/logins_test.rb'],
+    [stableRuby.ruby, '-Ilib', '-r./test/chains_test', '-r./test/accounts_test', 'test/logins_test.rb'],
   ])
     await new Program(command, { cwd: inClone(SOURCE), env: { ...process.env, LANG: 'C.UTF-8' } }).succeeded();
 }
@@ -67,8 +68,7 @@ function rails(suite: RubySuite, logins: 'Devise' | 'hand-made', store?: string)
       'devices_controller.rb': ['rails-devices'],
       'app/views/devices/show.html.erb': ['rails-devices-template'],
     },
-    replacements: ({ SESSIONS_URL, PREVIOUS }) => ({
-      ...(PREVIOUS && { 'start(authenticated: true)': 'start' }),
+    replacements: ({ SESSIONS_URL }) => ({
       ...(!isDevise && { "env['warden'].user": 'request.session[:user_id]', '#{user.id}': '#{user}' }),
       'redis://:TOKEN@127.0.0.1:6379/0/session': `${SESSIONS_URL.replace(/(:\d+)$/, '$1/0')}/session`,
     }),
@@ -85,6 +85,10 @@ function rails(suite: RubySuite, logins: 'Devise' | 'hand-made', store?: string)
     requests: { outside: own.openCable },
     ownCases: isDevise
       ? {
+          'first-screen': { run: (site) => firstScreen(suite, site) },
+          'tenants-shards': { run: (site) => tenantsWithoutSetting(suite, 'shards', site) },
+          'tenants-apartment': { run: (site) => tenantsWithoutSetting(suite, 'apartment', site), isSlow: true },
+          'page-confirmation': { run: own.confirmationOnPage, needs: 'chromium', isSlow: true },
           scopes: { run: own.impersonationAcrossScopes },
           'scopes-with-passwords': { run: own.passwordsInTwoScopes },
           'scopes-previous-release': { run: own.scopesBesidePreviousRelease, isSlow: true },

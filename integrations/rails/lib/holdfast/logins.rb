@@ -5,6 +5,7 @@ require 'json'
 require 'redis'
 require 'securerandom'
 require 'set'
+require_relative 'logins/account_changes'
 require_relative 'logins/checked_session'
 require_relative 'logins/device_list'
 require_relative 'logins/errors'
@@ -12,12 +13,15 @@ require_relative 'logins/guard'
 require_relative 'logins/guards'
 require_relative 'logins/login'
 require_relative 'logins/memory'
+require_relative 'logins/own_devices'
 require_relative 'logins/railtie'
 require_relative 'logins/records'
 require_relative 'logins/scope'
 require_relative 'logins/server'
 require_relative 'logins/session_state'
 require_relative 'logins/settings'
+require_relative 'logins/tenants'
+require_relative 'logins/transition'
 require_relative 'logins/unseen_logins'
 
 # What a Rails application needs from Holdfast, a session store that speaks the Redis protocol.
@@ -34,7 +38,7 @@ module Holdfast
 
       # Lists any user's devices, as for an administrator's page. Takes the model or its ID.
       def devices_of(user, scope: nil)
-        scopes_of(user, scope).flat_map { |one| one.records.devices(one.id_of(user)) }.sort_by(&:created_at)
+        DeviceList.merge(scopes_of(user, scope).flat_map { |one| one.records.devices(one.id_of(user)) })
       end
 
       def settings
@@ -43,12 +47,9 @@ module Holdfast
 
       private
 
-      # Several scopes of Devise can have the same model.
       def scopes_of(user, name)
-        return [settings.scope(name)] if name || !user.respond_to?(:devise_modules)
-
-        names = settings.devise_scopes_of(user).map(&:name) | [::Devise::Mapping.find_scope!(user)]
-        names.map { |one| settings.scope(one) }
+        name ||= ::Devise::Mapping.find_scope!(user) if user.respond_to?(:devise_modules)
+        settings.scopes_like(settings.scope(name || settings.scopes_of(user).first&.name))
       end
     end
   end

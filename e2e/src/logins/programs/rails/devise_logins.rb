@@ -32,13 +32,15 @@ User.exclusively do
   User.connection.execute('PRAGMA journal_mode = WAL')
   %w[users admins].each { |table| User.connection.execute(<<~SQL) }
     CREATE TABLE IF NOT EXISTS #{table}
-      (id INTEGER PRIMARY KEY, name TEXT, encrypted_password TEXT, remember_created_at DATETIME)
+      (id INTEGER PRIMARY KEY, name TEXT, provider TEXT, encrypted_password TEXT, remember_created_at DATETIME)
   SQL
 end
 
 def draw_logins(routes)
   routes.devise_for :users, skip: :all
   routes.devise_scope(:user) { routes.get '/login/:name' => 'sessions#create' }
+  routes.get '/link/:word' => 'pages#link'
+  routes.post '/users/auth/company' => 'pages#provider'
   routes.devise_for :admins, skip: :all
   routes.devise_scope(:admin) { routes.get '/masquerade(/:name)' => 'devise/masquerades#show' }
   %w[register login show].each { |name| routes.get "/admin-#{name}(/:name)" => "admins##{name}" }
@@ -123,6 +125,16 @@ class PagesController
   def sso
     sign_in(named(word))
     holdfast_logins.start(authenticated: true)
+  end
+
+  def link = current_user.update!(provider: word)
+
+  # Stands for the way through the provider, and for the application's callback.
+  def provider
+    return head :bad_request unless params[:prompt] == 'login'
+
+    holdfast_logins.start(authenticated: true)
+    redirect_to params[:origin]
   end
 
   def relogin

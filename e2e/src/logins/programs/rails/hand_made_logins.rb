@@ -16,6 +16,7 @@ class ApplicationController
     session[:user_id]
   end
 
+  def current_user = User.new(user_name)
   def authenticate_user! = user_name || head(:unauthorized)
 
   unless HAS_LOGINS

@@ -41,8 +41,7 @@ class PagesController < ApplicationController
   def render_devices(devices)
     render json: devices.map { |device|
       times = { createdMs: device.created_at.to_i * 1000, lastUsedMs: (device.last_used_at.to_r * 1000).to_i }
-      # The previous release's gem lacks the last two.
-      states = { isCurrent: device.current?, isPending: device.try(:pending?), isMachine: device.try(:machine?) }
+      states = { isCurrent: device.current?, isPending: device.pending?, isMachine: device.machine? }
       { **device.to_h.slice(:id, :agent, :address, :addresses, :count), **times, **states, label: device.name }
     }
   end

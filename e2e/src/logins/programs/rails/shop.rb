@@ -47,7 +47,7 @@ class Shop < Rails::Application
     config.action_cable.logger = Logger.new(nil)
     config.action_cable.connection_class = -> { NamingConnection }
     if ENV['TENANT'].present?
-      require_relative 'apartment'
+      Object.const_set(:Current, Struct.new(:tenant).new(ENV.fetch('TENANT')))
       instance_eval(File.read('tenants.rb'))
       config.holdfast_logins.limit = ->(_user) { ENV['LIMIT'].presence&.to_i }
     end

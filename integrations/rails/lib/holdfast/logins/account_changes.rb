@@ -40,23 +40,36 @@ module Holdfast
         def rolledback!(**) = nil
       end
 
+      # Follows the models of hand-made logins.
+      module SecurePassword
+        def has_secure_password(attribute = :password, **) # rubocop:disable Naming/PredicateName
+          super.tap { AccountChanges.follow(self, :password_digest) if attribute.to_sym == :password }
+        end
+      end
+
       class << self
+        def follow(model, column)
+          return unless model.respond_to?(:after_update)
+
+          model.after_update { AccountChanges.password_changed(self) if try(:"saved_change_to_#{column}?") }
+          model.around_destroy { |user, destroy| AccountChanges.deleting(user, &destroy) }
+        end
+
+        # A request of this very user keeps its device.
         def password_changed(user)
-          ids = ids_of(user)
+          ids = ids_of(user).uniq { |scope, _| scope.kind }
           BeforeCommit.add(user) do
             ids.each do |scope, id|
-              guard = guard_of(scope)
-              next guard.keep_only_this_device('password-change') if guard&.current&.user == id
+              next Guards.of(Middleware.env).devices(scope, id).end_others('password-change') if Middleware.env
 
-              scope.records.end_all(id, 'password-change')
+              Logins.settings.scopes_like(scope).each { |one| one.records.end_all(id, 'password-change') }
             end
           end
         end
 
         # The IDs come first, because the application's function may read what is deleted with the account.
         def deleting(user)
-          # Without the tenant, the records with this ID can be somebody else's.
-          ids = Logins.settings.ambiguous_ids? || user.new_record? ? {} : ids_of(user)
+          ids = user.new_record? ? {} : ids_of(user)
           yield
           return unless user.destroyed?
 
@@ -65,7 +78,7 @@ module Holdfast
               guard_of(scope)&.account_deleted(id)
               scope.records.end_all(id, 'account-deleted')
             rescue StandardError => e
-              Rails.logger.error("Holdfast could not end the logins of the deleted #{scope.name} #{id.inspect}, " \
+              Rails.logger.error("Holdfast could not end the logins of the deleted #{scope.name} #{id}, " \
                                  "which stay listed until they expire: #{e.message}")
             end
           end
@@ -73,16 +86,12 @@ module Holdfast
 
         private
 
-        def ids_of(user) = Logins.settings.devise_scopes_of(user).to_h { |scope| [scope, scope.id_of(user)] }
+        def ids_of(user) = Logins.settings.scopes_of(user).to_h { |scope| [scope, scope.id_of(user)] }
         def guard_of(scope) = Middleware.env && Guard.of(Middleware.env, scope.name)
       end
 
       def devise(*)
-        super
-        return unless respond_to?(:after_update)
-
-        after_update { AccountChanges.password_changed(self) if try(:saved_change_to_encrypted_password?) }
-        around_destroy { |user, destroy| AccountChanges.deleting(user, &destroy) }
+        super.tap { AccountChanges.follow(self, :encrypted_password) }
       end
     end
   end

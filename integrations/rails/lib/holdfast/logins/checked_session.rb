@@ -33,7 +33,14 @@ module Holdfast
         raise TypeError, "#{session_class}#load! no longer loads a session" unless seen == [[request, 'value']]
       end
 
+      # A hand-made login's ID would be somebody else's in another tenant, so there the session seems to lack it.
+      def [](key) = super.then { |value| value unless hidden?(key) }
+      def dig(key, *) = super.then { |value| value unless hidden?(key) }
+      def fetch(key, ...) = key?(key) && hidden?(key) ? {}.fetch(key.to_s, ...) : super
+
       private
+
+      def hidden?(key) = @req.env[Guards::ENV_KEY]&.hide?(key)
 
       def load!
         super

@@ -22,6 +22,12 @@ module Holdfast
 
     # A user's devices. Pending logins with the same agent and address are folded, and so are machines.
     class DeviceList
+      # Orders the devices of several scopes. A user's transition record has the same ID in each.
+      def self.merge(devices)
+        unique = devices.group_by(&:id).values.map { |same| same.find(&:current?) || same.first }
+        unique.sort_by.with_index { |device, index| [device.created_at, index] }
+      end
+
       # Takes the reply to SESSION.LIST. The request's own record is always a device by itself.
       def initialize(rows, current_id)
         groups = rows.map { |row| device(row, current_id) }.group_by do |one|

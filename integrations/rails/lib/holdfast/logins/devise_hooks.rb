@@ -2,7 +2,6 @@
 
 require 'devise/models/database_authenticatable'
 require 'devise/strategies/rememberable'
-require_relative 'account_changes'
 require_relative 'devise_proof'
 require_relative 'devise_scope'
 
@@ -19,9 +18,6 @@ module Holdfast
         extend_methods(::Devise::Controllers::SignInOut, Bypass)
         extend_methods(::Devise::Models::DatabaseAuthenticatable, DeviseProof::ValidPassword)
         extend_methods(::Devise::Models, AccountChanges)
-        ActiveSupport.on_load(:active_record) do
-          AccountChanges::BeforeCommit.verify(self, ActiveRecord::ConnectionAdapters::AbstractAdapter)
-        end
         Warden::Manager.prepend_before_logout { |_user, warden, options| log_out(warden, options[:scope]) }
         # A record expires with Devise's timeout, so Devise no longer sees the login that it would explain.
         Warden::Manager.before_failure do |env, options|

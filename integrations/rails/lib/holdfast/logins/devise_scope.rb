@@ -11,7 +11,6 @@ module Holdfast
 
       def session_keys = [*super, "warden.user.#{name}.session"]
       def model = @mapping.to
-      def kind = model.try(:base_class) || model
       def removal_reason = 'application'
       def cookie_name = "#{remember_key}_holdfast"
       def cookie_options = super.merge(rememberable_options.except(:key))
@@ -23,12 +22,14 @@ module Holdfast
       # Usually needs no query. The ID is compared again when Warden loads the user, who may then be another one.
       def user_in(session)
         return unless logged_in?(session)
-        return session[field].last.first if session[field]
+        return stored_login(session).user if session[field]
         return account_in(session)&.then { |account| id_of(account) } if @config.user
 
         key = Array(session[@session_key]).first
-        Login.user_id(key.first) if key.is_a?(Array) && key.one?
+        id_of(key.first) if key.is_a?(Array) && key.one?
       end
+
+      def read_by_application?(_key) = false
 
       # Warden stores the user, once its strategy has succeeded.
       def resume(_session, _user) = nil

@@ -5,7 +5,8 @@ module Holdfast
     # The login of one scope in one request. A controller gets it from `holdfast_logins`.
     #
     # `@login` is in the session. `@suspended` has left the session but keeps its records, as an administrator's login
-    # may during an impersonation. `@ended` was admitted, and then found to be gone.
+    # may during an impersonation. `@ended` was admitted, and then found to be gone. `@impersonation` is the
+    # one with which the request began.
     class Guard
       RECENT_S = 600
 
@@ -21,19 +22,18 @@ module Holdfast
       end
 
       # The user's devices, oldest first.
-      def devices = @records.devices(login.user, login)
+      def devices = own_devices.list
 
       # Returns false if the user has no such device.
       def end_device(id)
         require_recent
-        check_again
-        @records.end_device(login, id).tap { leave if id == @records.id_of(login) }
+        own_devices.end_one(id)
       end
 
       # Also ends all copies of this device's cookies. Returns the number of other devices.
       def end_other_devices(reason: 'other-device')
         require_recent
-        keep_only_this_device(reason)
+        own_devices.end_others(reason)
       end
 
       # Allows ending devices for ten minutes. Call it after checking the user's password.
@@ -57,8 +57,10 @@ module Holdfast
           id = @scope.id_of(account)
           @remember_for[id] = remember_for if remember_for
           idle = [@state.idle, @remember_for[id].to_i].max
+          @state.notice_reset if @login
           keep(authenticated ? start_authenticated(account, id, idle) : start_without_proof(account, id, idle))
           @state.write_cookie(@login) if @remember_for[id]
+          drop_way_back(@login)
           nil
         end
       end
@@ -108,7 +110,16 @@ module Holdfast
       end
 
       # Whether the session's login of this user is valid. Otherwise it is refused.
-      def admit(user) = admit_id(id_of(user))
+      def admit(user)
+        id = id_of(user)
+        return admit_id(id) unless other_tenant?(id.tenant)
+
+        refuse
+        false
+      end
+
+      # Whether this key of the session holds a hand-made login of another tenant than the selected one.
+      def hide?(key) = !@login.nil? && @scope.read_by_application?(key) && other_tenant?(@scope.tenant)
 
       # The framework has rejected the session's user, as after a change of the password.
       def drop
@@ -133,14 +144,23 @@ module Holdfast
         true
       end
 
-      def keep_only_this_device(reason)
-        # Renaming a record checks only that one.
-        check_again if login.impersonation?
+      # Gives the login a new secret.
+      def renew
         keep(@records.renew(login) || refuse_running)
         # A login from before the gem has had no TTL of its own.
         keep(failing { @records.prolong(@login, @scope.remember_for) }) if remembered?(@login)
         @state.write_cookie(@login) if @state.remembered?
-        @records.end_others(@login, reason)
+      end
+
+      def check_again
+        refuse_running unless @records.check(login)
+        refuse_running unless required_exist?(login) { |guard, required| guard.scope.records.check(required) }
+      end
+
+      # The rest of the request has no user.
+      def leave
+        refuse
+        @scope.forget_user(@request)
       end
 
       # A guest's account may be deleted just before or after the login that replaces it, which must not depend on it.
@@ -155,16 +175,21 @@ module Holdfast
         return if @login.nil?
 
         if @scope.logged_in?(session)
-          keep(@login) if session[@scope.field].nil? && @scope.user_in(session) == @login.user
+          keep(@login) if session[@scope.field].nil? && @scope.user_in(session)&.id == @login.user.id
         elsif !remembered?(@login)
           @removal_reason = @scope.removal_reason
           suspend
         end
       end
 
-      # Once an impersonation is over, no record would keep a deleted administrator from returning.
-      def drop_way_back
-        @scope.forget_way_back(session) if @was_impersonation && !@login&.impersonation?
+      # Once an impersonation is over, no record would keep a deleted administrator from returning. The application
+      # may keep his ID under any key of the session.
+      def drop_way_back(present = (@login if @scope.logged_in?(session)))
+        return if @impersonation.nil? || present&.impersonation?
+
+        is_return = present ? @impersonation.include?(present) : @suspended && @guards.impersonator_stays?(@suspended)
+        is_return ? @scope.forget_way_back(session) : @state.drop_noted
+        @impersonation = nil
       end
 
       def end_suspended
@@ -176,7 +201,7 @@ module Holdfast
       protected
 
       # Whether this scope's part of another scope's impersonation exists.
-      def exists?(required) = @login&.include?(required) || @records.check(required, @state.idle, address)
+      def exists?(required) = @login&.include?(required) || @records.check(required, @state.idle)
 
       # Lets the administrator return to a login that only an impersonation has kept.
       def keep_for_return(required)
@@ -188,6 +213,7 @@ module Holdfast
       def session = @request.session
       def login = @login || raise(@guards.failure || NotLoggedInError.new('The request has no login.'))
       def id_of(user) = failing { @scope.id_of(user) }
+      def own_devices = @guards.devices(@scope, login.user)
       def client = Client.new(@request.user_agent, address)
       def remembered?(login) = !login.across_scopes? && @scope.remembered?(@request)
       def reason_for(login, usual) = @guards.impersonator_stays?(login) ? 'impersonation-end' : usual
@@ -215,10 +241,16 @@ module Holdfast
         return repeat(earlier, id, idle) if earlier&.up_to(id)
 
         required = @guards.impersonators(self, id)
-        return start_device(account, id, idle) if earlier.nil? && required.empty?
+        return start_beside(account, id, idle) if earlier.nil? && required.empty?
 
         @newcomer = account
         @records.impersonate(earlier, required, id, idle, client)
+      end
+
+      # A stolen cookie of another scope must not lead to a login that may end the owner's devices.
+      def start_beside(account, id, idle)
+        is_known = @guards.like(@scope).any? { |guard| guard.admitted&.user == id }
+        start_device(account, id, idle).then { |started| is_known ? started.unconfirmed : started }
       end
 
       def start_device(account, id, idle)
@@ -242,24 +274,37 @@ module Holdfast
       def admit_id(id)
         return true if @login&.user == id || check(@state.read(id))
 
-        refuse
+        refuse(@state.read(id))
         false
       end
 
       def check(claimed)
         checked = failing do
-          own = @records.check(claimed, @state.idle, address)
-          own if own && @guards.required_exist?(own) { |guard, required| guard.exists?(required) }
+          own = @records.check(claimed, @state.idle, (address unless @state.required_elsewhere?))
+          own if own && required_exist?(own) { |guard, required| guard.exists?(required) }
         end
         checked ? keep(checked) : log_refusal(claimed)
-        @was_impersonation ||= claimed.impersonation?
+        if checked&.impersonation?
+          @impersonation = checked
+          @state.note_contents
+        end
         checked&.required&.each { |name, required| @guards[name].keep_for_return(required) }
         !checked.nil?
       end
 
-      def check_again
-        refuse_running unless @records.check(login)
-        refuse_running unless @guards.required_exist?(login) { |guard, required| guard.scope.records.check(required) }
+      # Ends the impersonations that have lost a record in another scope.
+      def required_exist?(login, &)
+        index = @guards.first_unmet(login, &)
+        @records.end_from(login, index) if index
+        index.nil?
+      end
+
+      def other_tenant?(tenant)
+        return false if @login.nil? || @login.user.tenant == tenant
+
+        Rails.logger.info("Holdfast refused a login of #{@scope.name} #{@login.user}: the request has selected " \
+                          "#{tenant ? "the tenant #{tenant}" : 'no tenant'}.")
+        true
       end
 
       def keep(login)
@@ -276,16 +321,16 @@ module Holdfast
       end
 
       def log_refusal(refused)
-        subject = "Holdfast refused a login of #{@scope.name} #{refused.user.inspect}"
+        subject = "Holdfast refused a login of #{@scope.name} #{refused.user}"
         return Rails.logger.info("#{subject}: its record was ended or has expired.") if refused.secrets.any?
 
         Rails.logger.warn("#{subject}: it has no secret, and the user has no transition record. It is older than " \
                           'the gem, or the application logged the user in without calling holdfast_logins.start.')
       end
 
-      def refuse
+      def refuse(refused = @login)
         @guards.timed_out << @scope.name if @scope.timed_out?(session)
-        @state.empty
+        @state.empty(*('flash' if refused&.impersonation?))
         @is_refused = true
         @login = nil
       end
@@ -295,12 +340,6 @@ module Holdfast
         log_refusal(@ended)
         leave
         raise NotLoggedInError, 'This login has ended.'
-      end
-
-      # The rest of the request has no user.
-      def leave
-        refuse
-        @scope.forget_user(@request)
       end
 
       # After an error, the request has no user, and its session is not saved, even if the application rescues it.

@@ -31,7 +31,12 @@ module Holdfast
       end
 
       def all = Logins.settings.scopes.map { |scope| self[scope.name] }
+      def hide?(key) = @guards.values.any? { |guard| guard.hide?(key) }
       def inspect = "#<#{self.class}>"
+
+      # The guards of all scopes with this scope's kind of user.
+      def like(scope) = Logins.settings.scopes_like(scope).map { |one| self[one.name] }
+      def devices(scope, user) = OwnDevices.new(like(scope), user)
 
       # The logins of other users in other scopes, by scope. A login without proof is their impersonation.
       def impersonators(guard, user)
@@ -43,10 +48,15 @@ module Holdfast
         end.to_h
       end
 
-      # Whether the records exist that a login requires of other scopes. The block gets each guard and its login.
-      def required_exist?(login)
+      # The index of the login's first claim that lacks a record in another scope, or nil. The block gets each guard
+      # and the login that is required of it, and says whether its records exist.
+      def first_unmet(login)
         names = Logins.settings.scopes.map(&:name)
-        login.complete? && login.required.all? { |name, other| names.include?(name) && yield(self[name], other) }
+        login.claims.index do |claim|
+          next true unless claim.complete?
+
+          !claim.all_required.all? { |name, other| names.include?(name) && yield(self[name], other) }
+        end
       end
 
       # Whether a scope's current login requires this login of that guard.

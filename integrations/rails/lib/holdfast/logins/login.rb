@@ -2,13 +2,24 @@
 
 module Holdfast
   module Logins
+    # Equal IDs are different users in different tenants. The default tenant is nil.
+    UserId = Struct.new(:id, :tenant) do
+      def to_s = [id.inspect, *tenant].join(' of the tenant ')
+    end
+
     # Refers to one login record. A login from before the gem has no secret, and relies on the transition record.
     #
     # An impersonation from other scopes is preceded by a claim that stands for its administrators, with a record and a
     # made-up user of its own. Its `required` maps those scopes to their logins. A claim's position decides its record's
-    # letter, also in 0.10.0, so the impersonation's claim cannot be the first one.
+    # letter, so the impersonation's claim cannot be the first one.
     Claim = Struct.new(:user, :secret, :ttl_ms, :authenticated_at, :required) do
-      def impersonator? = user.start_with?(Login::IMPERSONATOR)
+      def impersonator? = user.id.start_with?(Login::IMPERSONATOR)
+
+      # Pairs of another scope's name and its login, on whose records this claim depends, also indirectly.
+      def all_required = required.to_a.flat_map { |pair| [pair, *pair.last.required] }
+
+      # A stored session can lack what its impersonation requires.
+      def complete? = !impersonator? || !required.nil?
     end
 
     # What a session holds about its login: the claim to a device's record, followed by one for each impersonation.
@@ -29,8 +40,8 @@ module Holdfast
 
       # Takes what `dump` and `dump_required` returned.
       def self.load(stored, required)
-        new(Array(stored).zip(Array(required)).map do |fields, logins|
-          Claim.new(*fields).tap do |claim|
+        new(Array(stored).zip(Array(required)).map do |(id, secret, ttl_ms, authenticated_at, tenant), logins|
+          Claim.new(UserId.new(id, tenant), secret, ttl_ms, authenticated_at).tap do |claim|
             claim.required = logins&.to_h { |scope, *dumps| [scope.to_sym, load(*dumps)] } if claim.impersonator?
           end
         end)
@@ -49,11 +60,12 @@ module Holdfast
       # Whether the running request has created the device's record. That is not stored.
       def new? = @is_new
 
-      def dump = claims.map { |claim| claim.to_a.first(4) }
+      def dump = claims.map { |one| [one.user.id, one.secret, one.ttl_ms, one.authenticated_at, *one.user.tenant] }
       def user = claims.last.user
       def secrets = claims.filter_map(&:secret)
       def impersonation? = claims.many?
       def across_scopes? = claims.any?(&:impersonator?)
+      def required = claims.flat_map(&:all_required)
       def inspect = "#<#{self.class} #{user}>"
 
       def dump_required
@@ -61,14 +73,6 @@ module Holdfast
 
         claims.map { |claim| claim.required&.map { |scope, login| [scope.to_s, login.dump, login.dump_required] } }
       end
-
-      # Pairs of another scope's name and its login, on whose records this login depends, also indirectly.
-      def required
-        claims.flat_map { |claim| claim.required.to_a }.flat_map { |pair| [pair, *pair.last.required] }
-      end
-
-      # A refusal by 0.10.0 in one scope drops what another scope's impersonation requires.
-      def complete? = claims.none? { |claim| claim.impersonator? && claim.required.nil? }
 
       # Whether this login has all of the other one's records.
       def include?(other)

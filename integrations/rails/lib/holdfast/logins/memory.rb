@@ -33,7 +33,7 @@ module Holdfast
 
       def check(checks)
         @monitor.synchronize do
-          checks.all? do |key, user, ttl_ms, address|
+          checks.map do |key, user, ttl_ms, address|
             next false unless admit(key, user)
 
             promote(key) unless ttl_ms

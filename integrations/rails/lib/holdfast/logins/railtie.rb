@@ -53,6 +53,10 @@ module Holdfast
           include Controller
           helper_method :holdfast_logins if respond_to?(:helper_method)
         end
+        ActiveSupport.on_load(:active_record) do
+          AccountChanges::BeforeCommit.verify(self, ActiveRecord::ConnectionAdapters::AbstractAdapter)
+          extend AccountChanges::SecurePassword
+        end
         if defined?(::Devise)
           require_relative 'devise_hooks'
           DeviseHooks.install

@@ -17,16 +17,39 @@ module Holdfast
       # The session's keys for the gem's own part of a login: its claims, and what it requires of other scopes.
       def field = "holdfast.#{name}.login"
       def required_field = "holdfast.#{name}.required"
-      def session_keys = [@session_key, field, required_field]
-      def logged_in?(session) = !session[@session_key].nil?
-      def account_in(session) = session[@session_key]
-      def user_in(session) = (id_of(account_in(session)) if logged_in?(session))
+      def login_keys = [@session_key, field, required_field]
+      def session_keys = login_keys
+      def logged_in?(session) = !stored_in(session).nil?
+      def account_in(session) = stored_in(session)
+
+      # The tenant is the login's own, because the application may not have selected one yet.
+      def user_in(session)
+        return unless logged_in?(session)
+
+        id = name_of(account_in(session))
+        stored_login(session).claims.map(&:user).reverse.find { |user| user.id == id } || UserId.new(id, tenant)
+      end
+
+      def stored_login(session) = Login.load(session[field], session[required_field])
+
+      # Whether the application finds its user by reading this key of the session.
+      def read_by_application?(key) = key.to_s == @session_key
 
       # Equal IDs are the same user only in scopes of the same kind.
-      def kind = name
+      def kind = model.try(:base_class) || model || name
 
       # The user of an account's records. Takes a model or its ID.
-      def id_of(account) = Login.user_id(@config.user ? @config.user.call(argument(account)) : account)
+      def id_of(account) = UserId.new(name_of(account), tenant)
+
+      # The selected tenant, unless it is the default one, or the application's function tells the users apart.
+      def tenant
+        return if @config.user
+        return Tenants.of(model) if Tenants.model?(model)
+
+        raise ConfigurationError, "config.holdfast_logins.#{Settings.missing_model(name)}" if Tenants.in_use?
+      end
+
+      def each_tenant(&) = @config.user || !Tenants.model?(model) ? yield : Tenants.each(model, &)
 
       def limit_of(account)
         limit = @config.limit.respond_to?(:call) ? @config.limit.call(argument(account)) : @config.limit
@@ -37,7 +60,7 @@ module Holdfast
 
       # Why a login ends that the application removes from the session.
       def removal_reason = 'logout'
-      def model = ENV.fetch('MODEL') { name.to_s.camelize }.constantize
+      def model = name.to_s.camelize.safe_constantize
       def cookie_name = "remember_#{name}_holdfast"
       def cookie_options = Rails.configuration.session_options.slice(:path, :domain, :secure)
 
@@ -62,6 +85,11 @@ module Holdfast
       def timed_out?(_session) = false
 
       private
+
+      def name_of(account) = Login.user_id(@config.user ? @config.user.call(argument(account)) : account)
+
+      # Unlike `session[key]`, this also sees the login of another tenant.
+      def stored_in(session) = session.to_hash[@session_key]
 
       # What the application's functions get. The session has only the ID.
       def argument(account) = Login.user_id(account)

@@ -6,10 +6,13 @@ module Holdfast
     class SessionState
       # For a session without `expire_after`, which Rails would accept for ever.
       DEFAULT_IDLE_S = 30 * 86_400
+      # Where a login redirects to.
+      LOCATION_KEY = /return_to\z/
 
       def initialize(request, scope)
         @request = request
         @scope = scope
+        @noted = {}
       end
 
       def idle = [(@request.session_options[:expire_after] || DEFAULT_IDLE_S).to_i, *@scope.timeout].min
@@ -47,13 +50,28 @@ module Holdfast
       end
 
       # Other scopes keep their logins, and a form that is already open keeps its CSRF token.
-      def empty
-        others = Logins.settings.scopes.flat_map(&:session_keys) - @scope.session_keys
-        kept = session.to_hash.slice('_csrf_token', *others)
-        session.clear
-        session.update(kept)
+      def empty(*more_keys)
+        replace(session.to_hash.slice('_csrf_token', *keys_of_other_scopes, *more_keys))
         set_option(:renew, true)
         delete_cookies
+      end
+
+      # Notes what the session of an impersonation holds.
+      def note_contents = @noted = copy(session.to_hash)
+
+      # If the application has emptied the session in this request, all that it holds now is new.
+      def notice_reset = (@noted = {} if session[@scope.field].nil?)
+
+      # Deletes what was noted, except for logins. What this request has changed stays.
+      def drop_noted
+        all = session.to_hash
+        needed = ['_csrf_token', 'flash', *@scope.login_keys, *keys_of_other_scopes, *all.keys.grep(LOCATION_KEY)]
+        replace(changes(all, @noted).merge(all.slice(*needed)))
+      end
+
+      # Whether the session has an impersonation in another scope that requires a login in this one.
+      def required_elsewhere?
+        Logins.settings.scopes.any? { |other| other.stored_login(session).required.assoc(@scope.name) }
       end
 
       # Deletes the cookie of a session that holds nothing. A shared cache could give a new one to other visitors.
@@ -78,6 +96,19 @@ module Holdfast
 
       def session = @request.session
       def cookies = @request.cookie_jar
+      def keys_of_other_scopes = Logins.settings.scopes.flat_map(&:session_keys) - @scope.session_keys
+      def copy(value) = value.is_a?(Hash) ? value.transform_values { |inner| copy(inner) } : value
+
+      def changes(now, before)
+        now.reject { |key, value| before[key] == value }.to_h do |key, value|
+          [key, [value, before[key]].all?(Hash) ? changes(value, before[key]) : value]
+        end
+      end
+
+      def replace(contents)
+        session.clear
+        session.update(contents)
+      end
 
       def set_option(name, value)
         # Controller tests have frozen options.

@@ -11,16 +11,18 @@ module Holdfast
 
       def self.limit?(value) = value.nil? || (value.is_a?(Integer) && value.positive?)
 
+      def self.missing_model(name)
+        "user must be a lambda that returns an ID such as TENANT:ID, because the scope #{name.inspect} has no model " \
+          'of Active Record that shows its tenant. Or name the key in session_keys after the model, such as :account.'
+      end
+
       def initialize(config)
         @config = config
         @session_keys = Hash.try_convert(config.session_keys || {})&.symbolize_keys
         validate
+        validate_tenants unless names_users?
         @store = config.url == MEMORY_URL ? stand_in : server
         @unseen_logins = UnseenLogins.new(@session_keys.values)
-        return unless ambiguous_ids?
-
-        Rails.logger.warn("Holdfast cannot tell Apartment's tenants apart, so users with the same ID see and end " \
-                          "each other's devices. Set config.holdfast_logins.user to a lambda that returns TENANT:ID.")
       end
 
       def scopes
@@ -36,10 +38,12 @@ module Holdfast
         key ? Scope.new(name, records(name), @config, key) : DeviseScope.new(name, records(name), @config, mapping)
       end
 
-      def devise_scopes_of(user) = scopes.grep(DeviseScope).select { |scope| user.is_a?(scope.model) }
+      # This scope, followed by the others that have the same kind of user.
+      def scopes_like(scope) = [scope, *scopes.select { |other| other.kind == scope.kind }].uniq(&:name)
+
+      def scopes_of(account) = scopes.select { |scope| scope.model.is_a?(Class) && account.is_a?(scope.model) }
       def addresses? = @config.addresses != false
       def names_users? = !@config.user.nil?
-      def ambiguous_ids? = !names_users? && !defined?(::Apartment::Tenant).nil?
       def inspect = "#<#{self.class}>"
 
       private
@@ -54,8 +58,16 @@ module Holdfast
 
       # No scope's prefix is the start of another's keys, whatever its name.
       def records(name)
-        prefix = name == :user ? @config.prefix : "#{@config.prefix}#{name}-"
-        Records.new(@store, prefix, lifetime: @config.lifetime)
+        Records.new(@store, @config.prefix, name == :user ? '' : "#{name}-", lifetime: @config.lifetime)
+      end
+
+      def validate_tenants
+        library = Tenants.unsupported
+        demand library.nil?, 'user must be a lambda that returns an ID such as TENANT:ID, because Holdfast cannot ' \
+                             "tell the tenants of #{library} apart."
+        return unless Tenants.apartment?
+
+        @session_keys.each_key { |name| demand Object.const_defined?(name.to_s.camelize), Settings.missing_model(name) }
       end
 
       def validate

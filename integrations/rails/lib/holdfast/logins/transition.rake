@@ -12,20 +12,18 @@ namespace :holdfast do
 
     tenant = ENV.fetch('TENANT', nil).presence
     if tenant && !settings.names_users?
-      abort "TENANT needs config.holdfast_logins.user, a lambda that tells the tenants' users apart."
+      abort 'Leave out TENANT. Without config.holdfast_logins.user, one run covers all tenants.'
     end
-    if defined?(Apartment::Tenant) && settings.names_users?
+    if Holdfast::Logins::Tenants.apartment? && settings.names_users?
       tenant ? Apartment::Tenant.switch!(tenant) : tenant = Apartment::Tenant.current
     end
 
     models = scopes.map do |scope|
-      scope.model
-    rescue NameError => e
-      abort "The scope #{scope.name} has no model (#{e.name}). Name it, as with SCOPE=#{scope.name} MODEL=Account."
+      (ENV.key?('MODEL') ? ENV.fetch('MODEL').safe_constantize : scope.model) ||
+        abort("The scope #{scope.name} has no such model. Name it, as with SCOPE=#{scope.name} MODEL=Account.")
     end
     counts = scopes.zip(models).map do |scope, model|
-      accounts = model.respond_to?(:find_each) ? model.find_each : model.all
-      count = scope.records.create_transition(accounts.lazy.map { |one| scope.id_of(one) }, days.days, tenant)
+      count = Holdfast::Logins::Transition.new(scope, model, days.days).run(tenant)
       puts "Created #{count} transition records for the scope #{scope.name}."
       count
     rescue Holdfast::Logins::Error => e
