@@ -1,6 +1,7 @@
 /** The cases that concern only Django. */
 import assert from 'node:assert/strict';
 import { until } from '../../../../test-kit/src/waiting.ts';
+import { type App, PASSWORD } from '../app.ts';
 import { Browser } from '../browser.ts';
 import type { Case } from '../cases/index.ts';
 import type { Site } from '../site.ts';
@@ -73,10 +74,51 @@ async function loginByLibrary(site: Site): Promise<void> {
   assert.match((await site.keys(bob)).join(), /^[^,]*:login:d[^,]*$/, "a library's login must be one device");
 }
 
+/** Asks the manual's page to end the other devices, more than ten minutes after the login. */
+async function formForConfirmation(app: App, browser: Browser) {
+  await app.call(browser, 'age');
+  const post = async (fields: Record<string, string>) => {
+    const [, token = ''] = /csrfmiddlewaretoken" value="(\w+)/.exec((await app.call(browser, 'devices')).body) ?? [];
+    return browser.fetch(`${app.origin}/devices`, { csrfmiddlewaretoken: token, ...fields });
+  };
+  return { post, form: (await post({ device: 'others' })).body };
+}
+
+async function wrongPassword(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const ann = await first.register();
+  const [laptop, phone] = [await first.addDevice(ann), await first.addDevice(ann)];
+  const { post, form } = await formForConfirmation(first, laptop);
+  assert.match(form, /type="password"/);
+  assert.doesNotMatch(form, /wrong/);
+  assert.match((await post({ device: 'others', password: 'guess' })).body, /password is wrong/);
+  await site.assertIn(phone, ann, 'a wrong password ended a device');
+  await post({ device: 'others', password: PASSWORD });
+  await site.assertOut(phone, 'the right password ended no device');
+}
+
+async function pageWithoutPassword(site: Site): Promise<void> {
+  const [first] = await site.pair();
+  const name = `sso-${crypto.randomUUID()}`;
+  await first.call(new Browser(), `register/${name}`, { password: '' });
+  const [laptop, phone] = [new Browser(), new Browser()];
+  for (const browser of [laptop, phone]) await first.call(browser, `sso/${name}`);
+  const { post, form } = await formForConfirmation(first, laptop);
+  assert.doesNotMatch(form, /type="password"/, 'the page asks for a password that the user does not have');
+  assert.match(form, /<button name="again"/);
+  assert.equal((await post({ again: '' })).location, '/accounts/login/?next=/devices');
+  // This route tells the package nothing, like a library for which the application has no receiver.
+  await first.call(laptop, `streamed/${name}`);
+  await post({ device: 'others' });
+  assert.deepEqual([await first.user(laptop), await first.user(phone)], [name, null]);
+}
+
 export const djangoCases: Readonly<Record<string, Case>> = {
   expiry: { run: expiry, needs: 'tap' },
   'destroyed-session': { run: destroyedSession },
   'token-password': { run: passwordByToken },
   'library-login': { run: loginByLibrary },
   'own-reset': { run: resetInOwnBrowser },
+  'wrong-password': { run: wrongPassword },
+  'no-password': { run: pageWithoutPassword },
 };

@@ -2,15 +2,22 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Variant } from '../cases/index.ts';
 import type { Removal } from '../framework.ts';
+import { allauthCases } from './django-allauth.ts';
+import { asgiCases } from './django-asgi.ts';
 import { djangoCases } from './django-cases.ts';
-import { realTenants } from './django-tenants.ts';
+import { firstScreen } from './django-first-screen.ts';
+import { tenantCases } from './django-tenants.ts';
 import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
 
-const inSession = (name: Removal['case'], what: string, from: string, to: string): Removal =>
-  removal(name, what, 'django/_session.py', from, to);
-const inAccounts = (name: Removal['case'], what: string, from: string, to: string): Removal =>
-  removal(name, what, 'django/_accounts.py', from, to);
-const REFUSAL = 'self._flush_data()\n                return {}';
+const inFile =
+  (file: string) =>
+  (name: Removal['case'], what: string, from: string, to: string): Removal =>
+    removal(name, what, `django/${file}`, from, to);
+const inSession = inFile('_session.py');
+const inSignals = inFile('_signals.py');
+const inAccounts = inFile('_accounts.py');
+const inUsers = inFile('_users.py');
+const REFUSAL = 'self._empty_refused()\n                return {}';
 
 function variant(engine: string, env: Record<string, string> = {}): Variant {
   return {
@@ -25,7 +32,6 @@ function variant(engine: string, env: Record<string, string> = {}): Variant {
     files: {
       'recipe.py': ['django'],
       'logins.py': ['django-logins'],
-      'tenants.py': ['django-tenants'],
       'flows.py': ['django-sso', 'django-sso-views', 'django-machine'],
       'views.py': ['django-devices'],
       'devices.html': ['django-devices-template'],
@@ -45,7 +51,7 @@ function variant(engine: string, env: Record<string, string> = {}): Variant {
 export const djangoVariants: Readonly<Record<string, Variant>> = {
   'Django with the cache': {
     ...variant('cache'),
-    ownCases: { ...djangoCases, 'django-tenants': { run: realTenants, isSlow: true } },
+    ownCases: { ...djangoCases, ...tenantCases, 'first-screen': { run: firstScreen } },
     isInCi: true,
     keptByFramework: { 'rule-17': 'a login is recorded inside login(), before its view returns a response' },
     installations: ['file', 'git'],
@@ -78,13 +84,13 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
           ['src/holdfast_logins/django/_accounts.py', 'post_save.connect(_on_save, model)', 'pass'],
         ],
       },
-      inSession('logout', 'the end of the record', 'if is_logout:', 'if False:'),
-      inSession('rule-7', 'the record that outlasts a flush', 'if is_logout:', 'if True:'),
-      inSession(
+      inSession('logout', 'the end of the record', 'self.login = get_logins().end(self.login)', 'pass'),
+      inSession('rule-7', 'the record that outlasts a flush', 'if is_logout or not was_read:', 'if True:'),
+      inSignals(
         'rule-8',
         'the test for a session',
-        ' and request.session.get(SESSION_KEY) is not None:',
-        ':\n        request.session[SESSION_KEY] = str(user.pk)',
+        ' and request.session.get(auth.SESSION_KEY) is not None:',
+        ':\n        request.session[auth.SESSION_KEY] = str(user.pk)',
       ),
       inSession(
         'rule-9',
@@ -96,12 +102,24 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
         'rule-12',
         'the check without a request',
         'is_admitted = get_logins()',
-        'is_admitted = "channels" in sys.modules or get_logins()',
+        'is_admitted = "channels" in __import__("sys").modules or get_logins()',
       ),
       inSession('machine', 'the mark', 'is_machine=self.is_machine', 'is_machine=False'),
-      inSession('rule-14', 'the proof of a password', 'user is context.verified_user', 'False'),
-      inSession('rule-14', 'the need for a proof', 'user is context.verified_user', 'context.verified_user'),
-      inSession('rule-15', "the function's ID in a session", 'if logins.has_user_function else', 'if False else'),
+      inSignals('rule-14', 'the proof of a password', 'user is context.verified_user', 'False'),
+      inSignals('rule-14', 'the need for a proof', 'user is context.verified_user', 'context.verified_user'),
+      inUsers('rule-15', "the function's ID in a session", 'get_logins().user_of(lazy_user(key), key)', 'User(key)'),
+      inUsers(
+        'tenant-router',
+        "the tenant's database in keys",
+        'logins.has_user_function else _place_of(',
+        'True else _place_of(',
+      ),
+      inUsers(
+        'tenant-using',
+        "the refusal of another tenant's session",
+        'return _evident_user(data) != user and',
+        'return False and',
+      ),
       inSession('expiry', 'KEEPTTL', 'keeps_expiry=keeps_expiry', 'keeps_expiry=False'),
       inSession('expiry', 'a new expiry at a save', 'if login.secrets and not is_close:', 'if False:'),
       inSession('destroyed-session', 'the end of its record', 'get_logins().drop(login, "application")', 'pass'),
@@ -115,6 +133,9 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
   'Django with cached_db': variant('cached_db', { CACHE_ALIAS: 'sessions' }),
   'Django with the database': variant('db'),
   'Django with signed cookies': variant('signed_cookies'),
-  'Django with allauth': variant('cache', { ALLAUTH: '1', CACHE_ALIAS: 'sessions' }),
-  'Django under ASGI': variant('cached_db', { ASGI: '1' }),
+  'Django with allauth': {
+    ...variant('cache', { ALLAUTH: '1', CACHE_ALIAS: 'sessions' }),
+    ownCases: { ...djangoCases, ...allauthCases },
+  },
+  'Django under ASGI': { ...variant('cached_db', { ASGI: '1' }), ownCases: { ...djangoCases, ...asgiCases } },
 };

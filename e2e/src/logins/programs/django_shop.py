@@ -56,14 +56,16 @@ if os.path.exists("session_users.py"):
 if not is_asgi:
     options["MIDDLEWARE"].insert(0, f"{__name__}.forwarded")
 if has_allauth:
-    options["INSTALLED_APPS"] += ["allauth", "allauth.account", "allauth.mfa"]
+    options["INSTALLED_APPS"] += ["allauth", "allauth.account", "allauth.mfa", "allauth.usersessions", "allauth.headless"]
     options["MIDDLEWARE"].append("allauth.account.middleware.AccountMiddleware")
     options["TEMPLATES"][0]["OPTIONS"] = {"context_processors": ["django.template.context_processors.request"]}
     options.update(ACCOUNT_RATE_LIMITS=False, ACCOUNT_EMAIL_VERIFICATION="none", MFA_TOTP_TOLERANCE=1)
 if postgres := env("POSTGRES"):
-    options.update(import_module("django_tenant_site").tenant_settings(options, postgres))
+    options.update(import_module("django_tenant_site").tenant_settings(options, postgres, bool(env("SHARED_USERS"))))
+if env("TENANT_DATABASES"):
+    options.update(import_module("django_tenant_site.databases").database_settings(options))
 options["INSTALLED_APPS"] = tuple(options["INSTALLED_APPS"])  # The manual's settings must also extend a tuple.
-for file in ["recipe.py", "logins.py", *env("FURTHER_SETTINGS", "").split()] if env("LOGINS_URL") else ["recipe.py"]:
+for file in ["recipe.py", "logins.py"] if env("LOGINS_URL") else ["recipe.py"]:
     exec(Path(file).read_text(), options)
 if (alias := env("CACHE_ALIAS")) and "CACHES" in options:
     unused = {"BACKEND": "django.core.cache.backends.dummy.DummyCache"}
@@ -151,11 +153,13 @@ def listed(devices):
             "label": one.name,
             "agent": one.agent,
             "address": one.address,
-            "addresses": getattr(one, "addresses", ()),
+            "addresses": one.addresses,
             "createdMs": round(one.created_at.timestamp() * 1000),
             "lastUsedMs": round(one.last_used_at.timestamp() * 1000),
             "isCurrent": one.is_current,
-            **({} if env("PREVIOUS") else {"isPending": one.is_pending, "isMachine": one.is_machine, "count": one.count}),
+            "isPending": one.is_pending,
+            "isMachine": one.is_machine,
+            "count": one.count,
         }
         for one in devices
     ]
@@ -179,7 +183,7 @@ def act(request, action, word):
             message, cart = "".join(map(str, messages.get_messages(request))), session.get("cart")
             return reply({"user": request.user.username or session.get("user"), "cart": cart, "values": [cart], "message": message})
         case "register":
-            return reply({"id": str(User.objects.create_user(word, password="secret").pk)})
+            return reply({"id": str(User.objects.create_user(word, password=request.GET.get("password", "secret") or None).pk)})
         case "login" if package and not shared:
             # The tests of failovers need the package's session engine, but no records, because they also run on Valkey.
             session.cycle_key()
@@ -355,6 +359,7 @@ async def serve_asynchronously(request, action, word):
 urlpatterns = [
     *([path("devices", import_module("views").devices)] if package and os.path.exists("views.py") else []),
     *([path("accounts/", include("allauth.urls"))] if has_allauth else []),
+    *([path("_allauth/", include("allauth.headless.urls"))] if has_allauth else []),
     re_path(r"^(library)/(.*)$", serve, name="oidc_authentication_callback"),
     re_path(r"^([\w-]*)/?(.*)$", serve_asynchronously if is_asgi else serve),
 ]
@@ -370,7 +375,7 @@ elif is_asgi:
     # A command that would block the event loop fails its request. Without the package, Django's `cached_db` sends one.
     if package:
         AbstractConnection.send_packed_command = async_unsafe(AbstractConnection.send_packed_command)
-    uvicorn.run(get_asgi_application(), port=int(env("PORT")), lifespan="off", access_log=False, timeout_keep_alive=600)
+    uvicorn.run(get_asgi_application(), port=int(env("PORT")), forwarded_allow_ips="127.0.0.1", lifespan="off", access_log=False, timeout_keep_alive=600)
 else:
     from django.core.servers.basehttp import WSGIRequestHandler, WSGIServer, run
     from django.core.wsgi import get_wsgi_application

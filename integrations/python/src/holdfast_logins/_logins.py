@@ -20,7 +20,7 @@ from ._errors import ConfigurationError, LoginsError, NotLoggedInError, Reauthen
 from ._login import Claim, Login, User, as_user, user_id
 from ._memory import MemoryRecords
 from ._records import Check, Limit, NewRecord, Records
-from ._server import ServerRecords, connect
+from ._server import ServerRecords, connect, connect_like
 
 logger = logging.getLogger("holdfast_logins")
 
@@ -96,7 +96,9 @@ class Logins:
         self._records: Records
         if self.is_stand_in:
             self._records = MemoryRecords()
-        elif isinstance(client, Redis | RedisCluster):
+        elif isinstance(client, Redis):
+            self._records = ServerRecords(connect_like(client))
+        elif isinstance(client, RedisCluster):
             self._records = ServerRecords(client)
         elif client is not None:
             raise ConfigurationError("Holdfast's CLIENT must be a redis.Redis or a redis.RedisCluster.")

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from typing import Any
 
-from redis import Redis, RedisCluster, exceptions
+from redis import ConnectionPool, Redis, RedisCluster, exceptions
 from redis.backoff import ExponentialBackoff
 from redis.retry import Retry
 
@@ -16,27 +17,36 @@ from ._records import Check, NewRecord, Row
 
 # Longer than a proxy waits for a leader, so that a failover is a delay and no error.
 TIMEOUT_S = 10
-# A thread uses one connection at a time, so the threads bound their number. A smaller pool fails requests in a pause.
-CONNECTIONS_MAX = 2**31
+POOL_POLL_S = 0.02
 # redis-py raises its ConnectionError for these too, although the network works.
 NO_FREE_CONNECTION = re.compile("too many connections|no connection available|max number of clients", re.IGNORECASE)
 
 Words = tuple[str | int, ...]
 
 
+def _connection_options() -> dict[str, Any]:
+    return {
+        "socket_timeout": TIMEOUT_S,
+        "socket_connect_timeout": TIMEOUT_S,
+        # Every command may be sent twice, so it is repeated if a restarting proxy closes the connection.
+        "retry": Retry(ExponentialBackoff(cap=1, base=0.05), 3, (exceptions.ConnectionError,)),
+        "retry_on_error": [exceptions.ConnectionError],
+    }
+
+
+def connect_like(client: Redis) -> Redis:
+    """Has the address and credentials of the application's client, but the package's own timeout and retries."""
+    pool = client.connection_pool
+    options = pool.connection_kwargs | _connection_options()
+    # redis-py restores these after a server's maintenance, and derives them again if they are missing.
+    options = {name: value for name, value in options.items() if not name.startswith("orig_")}
+    return Redis(connection_pool=ConnectionPool(connection_class=pool.connection_class, **options))
+
+
 def connect(url: str) -> Redis:
-    """Opens no connection yet. Options in the URL override these."""
-    # Every command of this package may be sent twice, so it is repeated if a restarting proxy closes the connection.
-    retry = Retry(ExponentialBackoff(cap=1, base=0.05), 3, (exceptions.ConnectionError,))
+    """Opens no connection yet. Options in the URL override the package's."""
     try:
-        client: Redis = Redis.from_url(
-            url,
-            max_connections=CONNECTIONS_MAX,
-            socket_timeout=TIMEOUT_S,
-            socket_connect_timeout=TIMEOUT_S,
-            retry=retry,
-            retry_on_error=[exceptions.ConnectionError],
-        )
+        client: Redis = Redis.from_url(url, **_connection_options())
     except ValueError:
         # The parser's message can quote the token.
         raise ConfigurationError(
@@ -116,14 +126,25 @@ class ServerRecords:
         self._routing = {"target_nodes": RedisCluster.RANDOM} if isinstance(client, RedisCluster) else {}
 
     def _send(self, *command: str | int) -> Any:
-        with _explained():
-            return self._client.execute_command(*command, **self._routing)
+        return self._send_all([command])[0]
 
     def _send_all(self, commands: Sequence[Words]) -> list[Any]:
+        """Waits for a free connection, because redis-py's pool fails at once while a pause keeps all of them busy."""
+        deadline = time.monotonic() + TIMEOUT_S
+        with _explained():
+            while True:
+                try:
+                    return self._execute(commands)
+                except exceptions.ConnectionError as error:
+                    if not NO_FREE_CONNECTION.search(str(error)) or time.monotonic() > deadline:
+                        raise
+                time.sleep(POOL_POLL_S)
+
+    def _execute(self, commands: Sequence[Words]) -> list[Any]:
         """Takes one round trip."""
         if len(commands) == 1:
-            return [self._send(*commands[0])]
-        with _explained(), self._client.pipeline(transaction=False) as pipeline:
+            return [self._client.execute_command(*commands[0], **self._routing)]
+        with self._client.pipeline(transaction=False) as pipeline:
             for command in commands:
                 pipeline.execute_command(*command, **self._routing)
             # redis-py would add the command's arguments to the message of an error that it raises.

@@ -8,6 +8,7 @@ from asgiref.sync import sync_to_async
 
 from .._devices import Device
 from .._errors import NotLoggedInError
+from . import _signals  # noqa: F401 (It connects its receivers.)
 from ._session import checked_session, is_unchecked_test
 from ._settings import get_logins
 from ._users import record_user
@@ -41,7 +42,7 @@ def start(request: HttpRequest, *, is_authenticated: bool = False) -> None:
     login, `is_authenticated` says that the request has presented this user's credentials, as in single sign-on.
     """
     if not is_unchecked_test(request):
-        checked_session(request).start_login(request, is_authenticated=is_authenticated)
+        checked_session(request).start_login(request, None, is_authenticated=is_authenticated)
 
 
 def mark_as_machine(request: HttpRequest) -> None:

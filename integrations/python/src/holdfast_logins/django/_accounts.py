@@ -2,35 +2,48 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from copy import copy
 from functools import wraps
 from typing import Any
-from weakref import WeakValueDictionary
 
 from django.apps import apps
 from django.contrib.auth import HASH_SESSION_KEY, get_user_model
-from django.contrib.auth.base_user import AbstractBaseUser
+from django.contrib.auth.hashers import is_password_usable
 from django.db import router, transaction
-from django.db.models.signals import post_save, pre_delete
+from django.db.models.signals import post_init, post_save, pre_delete, pre_save
 
 from .._login import User
 from ._context import current_context
-from ._settings import get_logins, option
-from ._users import has_users_by_tenant, record_user
+from ._session import CheckedSession, open_sessions
+from ._settings import get_logins
+from ._users import record_user
 
 Method = Callable[..., Any]
-# The objects whose new password is not saved yet. An attribute would also mark their copies, as in a cache.
-_with_new_password: WeakValueDictionary[tuple[int, object], Any] = WeakValueDictionary()
+# These name attributes of an account's `_state`.
+LOADED_HASH = "holdfast_loaded_hash"
+REPLACED_HASH = "holdfast_replaced_hash"
+# The account whose `check_password` is running, which saves the same password again if its hash is outdated.
+_checked_account: ContextVar[object] = ContextVar("holdfast_checked_account", default=None)
 
 
-def _password_key(user: object) -> tuple[int, object]:
-    return id(user), vars(user).get("password")
+@contextmanager
+def _checking(account: object) -> Iterator[None]:
+    token = _checked_account.set(account)
+    try:
+        yield
+    finally:
+        _checked_account.reset(token)
 
 
 def _noting_success(check: Method) -> Method:
     @wraps(check)
     def wrapper(self: object, *args: Any, **kwargs: Any) -> Any:
-        if is_right := check(self, *args, **kwargs):
+        with _checking(self):
+            is_right = check(self, *args, **kwargs)
+        if is_right:
             current_context().verified_user = self
         return is_right
 
@@ -40,34 +53,23 @@ def _noting_success(check: Method) -> Method:
 def _anoting_success(check: Method) -> Method:
     @wraps(check)
     async def wrapper(self: object, *args: Any, **kwargs: Any) -> Any:
-        if is_right := await check(self, *args, **kwargs):
+        with _checking(self):
+            is_right = await check(self, *args, **kwargs)
+        if is_right:
             current_context().verified_user = self
         return is_right
 
     return wrapper
 
 
-def _noting_hash(setter: Method) -> Method:
-    @wraps(setter)
-    def wrapper(self: AbstractBaseUser, *args: Any, **kwargs: Any) -> Any:
-        earlier = _password_key(self)
-        result = setter(self, *args, **kwargs)
-        if (key := _password_key(self)) != earlier:
-            _with_new_password[key] = self
-        return result
-
-    return wrapper
+def _owns_its_id(account: Any, database: str) -> bool:
+    """A function may give a copy in another database, such as an archive, the ID of the original."""
+    return not get_logins().has_user_function or database == router.db_for_write(type(account))
 
 
-def _password_ends_sessions(model: type) -> bool:
-    """A model with a session hash of its own may keep its sessions when the password changes."""
-    names = ("get_session_auth_hash", "_get_session_auth_hash")
-    return all(getattr(model, name, None) is getattr(AbstractBaseUser, name, None) for name in names)
-
-
-def _owns_its_id(user: Any, database: str) -> bool:
-    """In another database, or with tenants but without USER, the records with this ID can be somebody else's."""
-    return database == router.db_for_write(type(user)) and (option("USER") is not None or not has_users_by_tenant())
+def _used_sessions() -> list[CheckedSession]:
+    is_request = current_context().is_request
+    return [one for one in open_sessions() if not (is_request and one.is_only_read)]
 
 
 def _end_after_new_password(user: User, auth_hash: str) -> None:
@@ -75,10 +77,10 @@ def _end_after_new_password(user: User, auth_hash: str) -> None:
     context = current_context()
     if context.is_request:
         # An API that authenticates by a token may not have loaded the login in the request's cookie yet.
-        for session in context.sessions():
+        for session in open_sessions():
             session.get(HASH_SESSION_KEY)
-    sessions = [one for one in context.sessions() if one.login and one.login.up_to(user)]
-    own = min(sessions, key=lambda one: one.get(HASH_SESSION_KEY) != auth_hash, default=None)
+    sessions = [one for one in _used_sessions() if one.login and one.login.up_to(user)]
+    own = min(sessions, key=lambda one: one.is_outdated_by(auth_hash), default=None)
     get_logins().end_all(user, "password-change", own.login if own is not None else None)
 
     def end_own() -> None:
@@ -90,23 +92,53 @@ def _end_after_new_password(user: User, auth_hash: str) -> None:
         # A password can change twice, because checking the old one upgrades an outdated hash.
         context.auth_hashes[user] = auth_hash
         context.at_end(end_own)
+        # A model with a session hash of its own may give the session no sign of the change.
+        if own is not None and not own.is_outdated_by(auth_hash):
+            own.renew_when_saved()
 
 
-def _on_save(instance: Any, created: bool, using: str, update_fields: frozenset[str] | None, **_: object) -> None:
-    if update_fields is not None and "password" not in update_fields:
+def _auth_hash_of(account: Any) -> str:
+    return str(account.get_session_auth_hash()) if hasattr(account, "get_session_auth_hash") else ""
+
+
+def _on_init(instance: Any, **_: object) -> None:
+    vars(instance._state)[LOADED_HASH] = vars(instance).get("password")
+
+
+def _before_save(instance: Any, using: str, update_fields: frozenset[str] | None, **_: object) -> None:
+    """Reads the stored hash, but only if this object may have another one, so that most saves cost no query."""
+    notes, password = vars(instance._state), vars(instance).get("password")
+    notes.pop(REPLACED_HASH, None)
+    if password is None or instance.pk is None or (update_fields is not None and "password" not in update_fields):
         return
-    is_new = _with_new_password.pop(_password_key(instance), None) is not None
-    if created or not is_new or not _password_ends_sessions(type(instance)) or not _owns_its_id(instance, using):
+    if instance._state.adding or notes.get(LOADED_HASH) != password:
+        notes.pop(LOADED_HASH, None)
+        rows = type(instance)._base_manager.using(using).filter(pk=instance.pk)
+        for stored in rows.values_list("password", flat=True):
+            notes[REPLACED_HASH] = stored
+
+
+def _on_save(instance: Any, using: str, **_: object) -> None:
+    notes = vars(instance._state)
+    if REPLACED_HASH not in notes:
         return
-    user, auth_hash = record_user(instance), instance.get_session_auth_hash()
-    # Django has ended these logins itself, so a failure is only logged.
-    transaction.on_commit(lambda: _end_after_new_password(user, auth_hash), using, robust=True)
+    earlier = copy(instance)
+    earlier.password = notes.pop(REPLACED_HASH)
+    if earlier.password == instance.password or not _owns_its_id(instance, using):
+        return
+    auth_hash = _auth_hash_of(instance)
+    is_ended_by_django = auth_hash != _auth_hash_of(earlier)
+    has_password = is_password_usable(earlier.password) or is_password_usable(instance.password)
+    if is_ended_by_django or (has_password and _checked_account.get() is not instance):
+        user = record_user(instance, using)
+        # If Django has ended these logins itself, a failure is only logged.
+        transaction.on_commit(lambda: _end_after_new_password(user, auth_hash), using, robust=is_ended_by_django)
 
 
 def _end_after_deletion(user: User) -> None:
     """A sign-up may delete its guest. The new login counts as an impersonation, so it needs the guest's record."""
     context = current_context()
-    own = next(iter(context.sessions()), None) if context.is_request else None
+    own = next(iter(_used_sessions()), None) if context.is_request else None
     spared = own.login if own is not None and own.login and own.login.up_to(user) else None
     get_logins().end_all(user, "account-deleted", spared)
 
@@ -123,25 +155,23 @@ def _end_after_deletion(user: User) -> None:
 def _on_delete(instance: Any, using: str, **_: object) -> None:
     if not _owns_its_id(instance, using):
         return
-    user = record_user(instance)
+    user = record_user(instance, using)
     transaction.on_commit(lambda: _end_after_deletion(user), using, robust=True)
 
 
 def watch_accounts() -> None:
     user_model = get_user_model()
     # No signal tells of a right password. Tools for impersonation also call `authenticate`, or set `backend`.
-    wrappers = {
-        "check_password": _noting_success,
-        "acheck_password": _anoting_success,
-        "set_password": _noting_hash,
-        "set_unusable_password": _noting_hash,
-    }
+    wrappers = {"check_password": _noting_success, "acheck_password": _anoting_success}
     for name, wrap in wrappers.items():
         if hasattr(user_model, name):
             setattr(user_model, name, wrap(getattr(user_model, name)))
+    has_passwords = any(field.name == "password" for field in user_model._meta.fields)
     # A signal's sender can be a proxy model. A receiver for all senders would slow down every bulk deletion.
     for model in apps.get_models():
-        if issubclass(model, user_model):
+        if has_passwords and issubclass(model, user_model):
+            post_init.connect(_on_init, model)
+            pre_save.connect(_before_save, model)
             post_save.connect(_on_save, model)
         if model._meta.concrete_model is user_model._meta.concrete_model:
             pre_delete.connect(_on_delete, model)

@@ -11,7 +11,6 @@ from django.core import checks
 from .._errors import ConfigurationError
 from ._session import WRONG_ENGINE
 from ._settings import OWN_ENGINE, SETTING, get_logins, is_test_with_stand_in, option, wrapped_store
-from ._users import has_users_by_tenant
 
 
 def check_settings(**_: object) -> list[checks.CheckMessage]:
@@ -41,17 +40,6 @@ def check_cache(**_: object) -> list[checks.CheckMessage]:
         "so an outage logs users out, or loses their logins.",
         hint="Give the sessions a cache with IGNORE_EXCEPTIONS set to False, and name it in SESSION_CACHE_ALIAS.",
         id="holdfast_logins.W001",
-    )
-    return [warning]
-
-
-def check_tenants(**_: object) -> list[checks.CheckMessage]:
-    if option("USER") is not None or not has_users_by_tenant():
-        return []
-    warning = checks.Warning(
-        "Each tenant has its own users, so those with the same ID see and end each other's devices in Holdfast.",
-        hint=f'Set {SETTING}["USER"] to a function that returns the tenant together with the ID, such as "acme:42".',
-        id="holdfast_logins.W002",
     )
     return [warning]
 

@@ -1,8 +1,9 @@
 from django.apps import AppConfig
 from django.core import checks
 
-from .._logins import logger
-from ._checks import check_cache, check_database, check_settings, check_tenants
+from ._checks import check_cache, check_database, check_settings
+from ._context import follow_requests
+from ._tenants import refuse_unknown_tenants
 
 
 class HoldfastLoginsConfig(AppConfig):
@@ -13,11 +14,9 @@ class HoldfastLoginsConfig(AppConfig):
     def ready(self) -> None:
         from ._accounts import watch_accounts  # Models cannot be imported while apps are loading.
 
+        refuse_unknown_tenants()
+        follow_requests()
         watch_accounts()
-        checks.register(check_tenants, checks.Tags.security)
         checks.register(check_database, checks.Tags.caches)
-        # An application server runs no system checks.
-        for warning in check_tenants():
-            logger.warning("%s %s", warning.msg, warning.hint)
         checks.register(check_settings, checks.Tags.security)
         checks.register(check_cache, checks.Tags.caches)

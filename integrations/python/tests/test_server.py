@@ -1,0 +1,40 @@
+"""What the package makes of redis-py's errors and clients. No test opens a connection."""
+
+from unittest import TestCase
+from unittest.mock import patch
+
+from redis import Redis, exceptions
+
+from holdfast_logins import LoginsError
+from holdfast_logins._login import User
+from holdfast_logins._logins import Logins
+from holdfast_logins._server import TIMEOUT_S, connect_like
+
+URL = "redis://:token@127.0.0.1:1/2"
+
+
+def end_all(*replies):
+    with patch.object(Redis, "execute_command", side_effect=replies):
+        return Logins(URL, None, "shop:", None, None).end_all(User("42"), "application")
+
+
+class ServerTest(TestCase):
+    def test_only_an_error_of_the_network_blames_the_url(self):
+        for error, message in [
+            (exceptions.ConnectionError("Connection refused"), "cannot be reached"),
+            (exceptions.TimeoutError("Timeout reading from socket"), "cannot be reached"),
+            (exceptions.ConnectionError("Too many connections"), "No connection to Holdfast is free"),
+            (exceptions.BusyLoadingError("loading"), "failed a command"),
+            (exceptions.ResponseError("syntax error"), "upgrade"),
+        ]:
+            with self.subTest(error), patch("holdfast_logins._server.TIMEOUT_S", -1):
+                self.assertRaisesRegex(LoginsError, message, end_all, error)
+
+    def test_a_full_pool_is_only_a_delay(self):
+        self.assertEqual(end_all(exceptions.ConnectionError("Too many connections"), 3), 3)
+
+    def test_the_client_of_the_application_gets_the_timeout_of_the_package(self):
+        client = Redis.from_url(URL, socket_timeout=None)
+        connection = connect_like(client).connection_pool.make_connection()
+        self.assertEqual((connection.socket_timeout, connection.password, connection.db), (TIMEOUT_S, "token", 2))
+        self.assertIsNone(client.connection_pool.make_connection().socket_timeout)
