@@ -30,10 +30,6 @@ class User(NamedTuple):
     """Where the account is stored, as `place_of` names it. It is empty for the default database."""
 
 
-def as_user(user: User | str) -> User:
-    return User(user) if isinstance(user, str) else user
-
-
 @dataclass(frozen=True, repr=False)
 class Claim:
     """Refers to one login record."""
@@ -56,8 +52,8 @@ class Login:
     claims: tuple[Claim, ...]
 
     @classmethod
-    def without_secret(cls, user: User | str) -> Login:
-        return cls((Claim(as_user(user)),))
+    def without_secret(cls, user: User) -> Login:
+        return cls((Claim(user),))
 
     @classmethod
     def parse(cls, stored: Any) -> Login | None:
@@ -65,7 +61,7 @@ class Login:
         return cls(tuple(Claim(User(one[0], *one[4:]), *one[1:4]) for one in stored)) if stored else None
 
     @classmethod
-    def load(cls, stored: Any, user: User | str) -> Login | None:
+    def load(cls, stored: Any, user: User) -> Login | None:
         """Returns this user's part of what `dump` returned, if there is one."""
         login = cls.parse(stored)
         return login and login.up_to(user)
@@ -88,9 +84,9 @@ class Login:
     def secrets(self) -> set[str]:
         return {claim.secret for claim in self.claims if claim.secret}
 
-    def up_to(self, user: User | str) -> Login | None:
+    def up_to(self, user: User) -> Login | None:
         """Drops the impersonations that followed this user's login."""
-        user, users = as_user(user), [claim.user for claim in self.claims]
+        users = [claim.user for claim in self.claims]
         return Login(self.claims[: users.index(user) + 1]) if user in users else None
 
     def with_last(self, claim: Claim) -> Login:

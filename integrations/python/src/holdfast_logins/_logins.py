@@ -17,7 +17,7 @@ from redis import Redis, RedisCluster
 
 from ._devices import Device, fold, list_devices, record_value
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError
-from ._login import Claim, Login, User, as_user, user_id
+from ._login import Claim, Login, User, user_id
 from ._memory import MemoryRecords
 from ._records import Check, Limit, NewRecord, Records
 from ._server import ServerRecords, connect, connect_like
@@ -219,7 +219,7 @@ class Logins:
     def start(
         self,
         admitted: Login | None,
-        user: User | str,
+        user: User,
         idle_s: float,
         agent: str | None,
         address: str | None,
@@ -232,7 +232,6 @@ class Logins:
         Logs the user in, in a request that has been `admitted` with that login, or is anonymous. The function for the
         limit gets `account`. `is_authenticated` says that the request has presented this user's credentials.
         """
-        user = as_user(user)
         if admitted and is_authenticated and (admitted.claims[0].user != user or admitted.claims[0].is_ended):
             self.end(admitted, "replaced")
             admitted = None
@@ -279,8 +278,7 @@ class Logins:
         if keys := [key for key, claim in zip(self._keys(login), login.claims, strict=True) if claim.secret]:
             self._records.delete_all(keys, reason)
 
-    def devices(self, user: User | str, current: Login | None) -> list[Device]:
-        user = as_user(user)
+    def devices(self, user: User, current: Login | None) -> list[Device]:
         current_key = self._keys(current)[-1] if current else None
         prefix = self._prefix_of(user)
         return list_devices(self._records.rows(user.id, prefix), prefix, current_key)
@@ -320,14 +318,13 @@ class Logins:
     def end_others(self, renewed: Login, reason: str) -> int:
         return self.end_all(renewed.user, reason, renewed)
 
-    def end_all(self, user: User | str, reason: str, sparing: Login | None = None) -> int:
-        user = as_user(user)
+    def end_all(self, user: User, reason: str, sparing: Login | None = None) -> int:
         spared = sparing and sparing.up_to(user)
         spared_key = self._keys(spared)[-1] if spared else None
         return self._records.delete_user(user.id, self._prefix_of(user), reason, spared_key)
 
     def create_transition(
-        self, users: Iterable[User | str], lifetime_s: float, tenant: str | None = None, *, has_all_places: bool = False
+        self, users: Iterable[User], lifetime_s: float, tenant: str | None = None, *, has_all_places: bool = False
     ) -> int:
         """
         Creates each user's transition record, and returns their number. It writes nothing before it has read all
@@ -342,7 +339,7 @@ class Logins:
                 "A tenant's transition needs Holdfast's USER, a function that tells tenants' users apart."
             )
         ids_by_place: dict[str, dict[str, None]] = {}
-        for user in map(as_user, users):
+        for user in users:
             ids_by_place.setdefault(user.place, {})[user.id] = None
         if not ids_by_place:
             raise LoginsError("There are no users, so the transition has not run.")
