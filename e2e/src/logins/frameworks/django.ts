@@ -122,7 +122,7 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
       ),
       inSession('expiry', 'KEEPTTL', 'keeps_expiry=keeps_expiry', 'keeps_expiry=False'),
       inSession('expiry', 'a new expiry at a save', 'if login.secrets and not is_close:', 'if False:'),
-      inSession('destroyed-session', 'the end of its record', 'get_logins().drop(login, "application")', 'pass'),
+      inSession('destroyed-session', 'the end of its record', 'if login and not any(', 'if False and not any('),
       inAccounts('rule-16', 'the hook for a password', 'post_save.connect(_on_save, model)', 'pass'),
       inAccounts('rule-16', 'the hook for a deletion', 'pre_delete.connect(_on_delete, model)', 'pass'),
       inAccounts('own-reset', "the end of the request's own login", 'context.at_end(end_own)', 'pass'),
