@@ -16,6 +16,12 @@ export async function unsavedChanges(site: Site): Promise<void> {
     assert.deepEqual([await site.keys(ann), await site.keys(bob)], [keys, []], `an unsaved ${field} changed a record`);
     await site.assertIn([laptop, phone], ann, `an unsaved ${field} logged a device out`);
   }
+
+  const cy = await first.register('mapped');
+  const desk = await first.addDevice(cy);
+  await second.call(desk, `unsaved/${bob.name}`, { field: 'name' });
+  assert.deepEqual(await site.keys(bob), [], "an unsaved name in the provider's own object made a device of Bob's");
+  await site.assertIn(desk, cy, "an unsaved name in the provider's own object logged its device out");
 }
 
 /** Symfony keeps an `EquatableInterface` user logged in under her new identifier. */

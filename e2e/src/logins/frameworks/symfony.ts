@@ -158,6 +158,7 @@ const removals: readonly Removal[] = [
   ]),
   removal('repeated-token', 'keeping the record pending', [subscriber, 'ApiTokens::isPossible($event)', 'false']),
   removal('repeated-token', 'noticing an expired token', [firewall, '!== 401', '!== 0']),
+  removal('unsaved-changes', 'looking a new name up', ['symfony/src/UserIds.php', '$isInDoubt && !', 'false && !']),
   removal('made-up-requests', "marking a job's login", [subscriber, '$logins?->markAsMachine();', '']),
   removal('fos-user', "FOSUserBundle's login", ['symfony/src/AddOns.php', '?->markAsAuthenticated(', '?->devicesOf(']),
   removal('startup', "checking Symfony's internals", [

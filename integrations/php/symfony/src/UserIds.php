@@ -64,10 +64,14 @@ final class UserIds
     {
         foreach ([$earlier, $changed] as $user) {
             try {
-                return Credentials::of(($this->provider)()?->refreshUser($user) ?? $changed, $this);
+                $saved = ($this->provider)()?->refreshUser($user) ?? $changed;
             } catch (UserNotFoundException) {
                 continue;
             }
+            // A provider that keeps its users in memory returns the changed object, whether it is saved or not.
+            $isInDoubt = $saved === $changed && $changed->getUserIdentifier() !== $earlier->getUserIdentifier();
+
+            return Credentials::of($isInDoubt && !$this->isFoundByIdentifier($changed) ? $earlier : $saved, $this);
         }
 
         return null;
@@ -84,5 +88,14 @@ final class UserIds
         $id = $hasFunction ? $this->ofStored($token->getUser(), $known) : $token->getUserIdentifier();
 
         return [...$original, new Login($id, isImpersonation: $original !== [])];
+    }
+
+    private function isFoundByIdentifier(UserInterface $user): bool
+    {
+        try {
+            return ($this->provider)()?->loadUserByIdentifier($user->getUserIdentifier()) === $user;
+        } catch (UserNotFoundException) {
+            return false;
+        }
     }
 }

@@ -77,12 +77,15 @@ class UserLimit
 class Accounts implements UserProviderInterface, AccessTokenHandlerInterface
 {
     public static bool $isDown = false;
+    /** An account whose name begins with `mapped` has one object in a request, as with an ORM. */
+    private static array $mapped = [];
 
     public function loadUserByIdentifier(string $identifier): UserInterface
     {
         $file = $this->fileOf($identifier);
         $class = str_starts_with($identifier, 'equatable') ? EquatableUser::class : User::class;
-        return new $class($identifier, is_file($file) ? file_get_contents($file) : 'secret');
+        $user = new $class($identifier, is_file($file) ? file_get_contents($file) : 'secret');
+        return str_starts_with($identifier, 'mapped') ? self::$mapped[$identifier] ??= $user : $user;
     }
 
     public function changePassword(User $user, string $password): void
