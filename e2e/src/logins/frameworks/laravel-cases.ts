@@ -7,6 +7,7 @@ import type { Case } from '../cases/index.ts';
 import type { Settings } from '../framework.ts';
 import { DEVICES_MAX, type Site } from '../site.ts';
 
+const HOUR_S = 3_600;
 const DAY_S = 86_400;
 const asAdmin = { guard: 'admin' };
 /** With `quiet`, the routes first take the current user out of the session, and fire no event, as laravel-impersonate does. */
@@ -59,6 +60,7 @@ async function acrossGuards(site: Site): Promise<void> {
     await app.send(desk, 'leave', manner);
     assert.deepEqual(await usersAt(app, desk), [null, null], 'an impersonation outlived its administrator');
     assert.deepEqual(await adminKeys(site, app, admin), [], 'a deleted administrator got a new record');
+    assert.equal((await customerKeys(ann)).length, DEVICES_MAX, 'a refused impersonation stayed listed');
   }
 }
 
@@ -107,12 +109,6 @@ async function guardsBesidePreviousRelease(site: Site): Promise<void> {
       await ends.call(desk, 'leave', manner);
       for (const app of [old, current]) assert.deepEqual(await usersAt(app, desk), [null, admin.name]);
     }
-    const [ann, admin] = await registerBoth(current);
-    const desk = await impersonate(current, admin, ann, manner);
-    await old.call(desk, 'confirm');
-    await site.redis.del(await adminKeys(site, current, admin));
-    await old.user(desk);
-    assert.equal(await current.user(desk), null, 'the previous release freed an impersonation from its administrator');
   }
 }
 
@@ -163,6 +159,68 @@ async function destroyedSession(site: Site): Promise<void> {
   await site.assertIn(phone, ann, 'a remembered device ended with its session');
 }
 
+/** `Auth::logout()` revokes every "remember me" cookie, so the other devices last only as long as their sessions. */
+async function logoutOfRememberedUser(site: Site): Promise<void> {
+  const [app] = await site.pair();
+  const ann = await app.register();
+  const [laptop, phone] = [await app.addDevice(ann, remembered), await app.addDevice(ann, remembered)];
+  await app.call(laptop, 'logout');
+  await site.assertIn(phone, ann, "a logout ended another device's session");
+  const [key = ''] = await site.keys(ann);
+  assert.equal(Math.round((await site.redis.ttl(key)) / HOUR_S), 2, 'a record outlasts its last working cookie');
+  assert.equal(await app.user(site.restarted(phone) ?? assert.fail()), null);
+}
+
+async function firstScreen(site: Site): Promise<void> {
+  await using app = await site.spawn(() => ({ FIRST_SCREEN: '1' }) as Partial<Settings>);
+  await assertFinalLogouts(site, await app.listening());
+}
+
+/** The settings name phpredis, as those of a new project do. */
+async function onlyPredis(site: Site): Promise<void> {
+  await using app = await site.spawn(() => ({ FIRST_SCREEN: 'without phpredis' }) as Partial<Settings>);
+  await assertFinalLogouts(site, await app.listening());
+}
+
+async function assertFinalLogouts(site: Site, app: App): Promise<void> {
+  const ann = await app.register();
+  const [laptop, phone] = [await app.addDevice(ann), await app.addDevice(ann, remembered)];
+  assert.equal(await app.user(phone.copy('laravel_session')), ann.name, '"remember me" failed');
+  const { cluster } = site.servers.store;
+  const listed = await cluster.run('list', '--user', ann.id);
+  assert.equal(listed.split(`${site.prefix}login:`).length - 1, 2, listed);
+  await cluster.run('delete', '--user', ann.id);
+  for (const browser of [phone.copy('laravel_session'), phone, laptop]) assert.equal(await app.user(browser), null);
+}
+
+async function confirmationOnPage(site: Site): Promise<void> {
+  const [app] = await site.pair();
+  const ann = await app.register();
+  const [laptop, phone] = [await app.addDevice(ann), await app.addDevice(ann)];
+  const page = async () => (await app.call(laptop, 'devices')).body;
+  const post = async (path: string, form: Record<string, string> = {}) => {
+    const _token = /name="_token" value="(\w+)"/.exec(await page())?.[1] ?? assert.fail();
+    return laptop.fetch(`${app.origin}/${path}`, { _token, ...form });
+  };
+  await app.call(laptop, 'age');
+  await post('devices/confirm', { password: 'wrong' });
+  assert.match(await page(), /role="alert">The password is incorrect/);
+  await post('devices');
+  await site.assertIn(phone, ann, 'a wrong password ended a device');
+  await post('devices/confirm', { password: PASSWORD });
+  await post('devices');
+  await site.assertOut(phone, 'the right password ended no device');
+
+  const tablet = await app.addDevice(ann);
+  await app.call(laptop, `drop-password/${ann.name}`);
+  await app.call(laptop, 'age');
+  assert.doesNotMatch(await page(), /type="password"/, 'the page asks for a password that the user does not have');
+  assert.equal((await post('devices/confirm')).location, `${app.origin}/auth/redirect`);
+  await app.call(laptop, `sso/${ann.name}`);
+  await post('devices');
+  await site.assertOut(tablet, 'single sign-on confirmed nothing');
+}
+
 /** The worker keeps its sessions in files, so that only the package uses the connection. */
 async function longRunningWorker(site: Site): Promise<void> {
   for (const WORKER of ['url', 'connection']) {
@@ -186,6 +244,12 @@ async function longRunningWorker(site: Site): Promise<void> {
   }
 }
 
+/** The cases for a package that has a URL of its own. */
+export const laravelUrlCases: Readonly<Record<string, Case>> = {
+  'first-screen': { run: firstScreen },
+  'only-predis': { run: onlyPredis },
+};
+
 export const laravelCases: Readonly<Record<string, Case>> = {
   guards: { run: acrossGuards },
   'guards-return': { run: returnAfterDeletion },
@@ -195,5 +259,7 @@ export const laravelCases: Readonly<Record<string, Case>> = {
   'token-password': { run: passwordChangeByToken },
   'longer-sessions': { run: longerSessions },
   'destroyed-session': { run: destroyedSession },
+  'remembered-logout': { run: logoutOfRememberedUser },
+  'page-confirmation': { run: confirmationOnPage },
   worker: { run: longRunningWorker, isSlow: true, isAlone: true, needs: 'tap' },
 };

@@ -1,10 +1,28 @@
-import { symlink, writeFile } from 'node:fs/promises';
+import { readFile, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newestPhp, type PhpSuite, stablePhp } from '../../applications/php-suites.ts';
 import type { Variant } from '../cases/index.ts';
-import type { Removal, Settings } from '../framework.ts';
-import { laravelCases } from './laravel-cases.ts';
+import type { Instance, Removal, Settings } from '../framework.ts';
+import { laravelCases, laravelUrlCases } from './laravel-cases.ts';
+import { laravelTenantCases } from './laravel-tenant-cases.ts';
 import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage, sharedRemovals } from './php.ts';
+
+/** Starts an ordinary application, with sessions in files, whose `.env` has only the first screen's lines. */
+async function firstScreen(
+  suite: PhpSuite,
+  { directory, settings }: Instance,
+  hasPhpRedis: boolean,
+): Promise<string[]> {
+  await rename(join(directory, 'first-screen.env'), join(directory, '.env'));
+  const command = phpApplication('laravel', settings.PORT, suite);
+  if (!hasPhpRedis) {
+    const at = command.indexOf('-c') + 1;
+    const ini = await readFile(command[at] ?? '', 'utf8');
+    command[at] = join(directory, 'php.ini');
+    await writeFile(command[at], ini.replace('extension=redis.so', ''));
+  }
+  return ['env', `DB_DATABASE=${settings.SHARED}/laravel.sqlite`, ...command];
+}
 
 /** @param isCluster the package then has no URL, and shares the connection of the sessions, as in the manual */
 function variant(suite: PhpSuite, isCluster = false): Variant {
@@ -18,7 +36,7 @@ function variant(suite: PhpSuite, isCluster = false): Variant {
   const OWN_CLIENT = "the application's own connection fails, and reports why";
   return {
     source: PHP_SOURCE,
-    ownCases: laravelCases,
+    ownCases: { ...laravelCases, ...laravelTenantCases, ...(!isCluster && laravelUrlCases) },
     install: suite.install,
     lint: lintPhp,
     async prepare({ shared, source, origin }) {
@@ -27,6 +45,7 @@ function variant(suite: PhpSuite, isCluster = false): Variant {
     },
     files: {
       '.env': ['laravel', 'laravel-logins'],
+      'first-screen.env': ['laravel-logins'],
       'authenticated.php': ['laravel-authenticated'],
       'tenants.php': ['laravel-tenants'],
       'devices.php': ['laravel-devices'],
@@ -39,6 +58,8 @@ function variant(suite: PhpSuite, isCluster = false): Variant {
     },
     async command({ workspace, directory, settings }) {
       if (settings.LOGINS_URL !== '') await symlink(join(workspace.shared, 'vendor'), join(directory, 'vendor'));
+      if ('FIRST_SCREEN' in settings)
+        return firstScreen(suite, { workspace, directory, settings }, settings.FIRST_SCREEN === '1');
       if ('WORKER' in settings) {
         const url = settings.WORKER === 'url' ? [] : ['HOLDFAST_URL='];
         return [
@@ -48,7 +69,9 @@ function variant(suite: PhpSuite, isCluster = false): Variant {
           ...suite.php(phpProgram('laravel', 'worker.php')),
         ];
       }
-      return [...variables(settings), ...phpApplication('laravel', settings.PORT, suite)];
+      // PHP's server would take a file of the instance, such as the database of a tenant named `login`, for a script.
+      const root = ['-t', workspace.shared];
+      return [...variables(settings), ...phpApplication('laravel', settings.PORT, suite).toSpliced(-1, 0, ...root)];
     },
     transition: ({ settings }) => [
       ...variables(settings),
@@ -64,6 +87,8 @@ function variant(suite: PhpSuite, isCluster = false): Variant {
 const guard = 'laravel/src/GuardLogins.php';
 const guards = 'laravel/src/Guards.php';
 const events = 'laravel/src/AccountEvents.php';
+const changes = 'laravel/src/AccountChanges.php';
+const users = 'laravel/src/GuardUsers.php';
 const settings = 'laravel/src/Settings.php';
 const core = 'logins/src/AcrossGuards.php';
 const removals: readonly Removal[] = [
@@ -82,7 +107,7 @@ const removals: readonly Removal[] = [
     '$this->logIn($event->user->getAuthIdentifier(), $event->user, false)',
   ]),
   removal('rule-9', 'forgetting the user', [guard, '$this->hasFailed = true;', 'return;']),
-  removal('password', 'noticing a new password', [guard, '$this->renewAndEndOthers();', '']),
+  removal('password', 'noticing a new password', [changes, '$this->renewAndEndOthers() ??', 'true ??']),
   removal('rule-12', 'the check outside the middleware', [guards, '$this->checkOutside($event);', '']),
   removal('rule-14', "Laravel's proof", [guard, '$this->validated === $id', 'false']),
   removal('rule-14', "the application's proof", [guards, '$guard->markAsAuthenticated($user);', '']),
@@ -93,12 +118,20 @@ const removals: readonly Removal[] = [
   removal('guards', 'withdrawing "remember me"', [guard, '$this->cookies->withdraw();', '']),
   removal('guards-return', 'resuming the record', [core, '$other->suspended = $chain;', '']),
   removal('guards-independent', 'noticing a registration', [events, "Registered::class => 'authenticated',", '']),
-  removal('guards-previous-release', 'refusing a lost requirement', [core, '? !$chain[0]->isImpersonation', '? true']),
   removal('open-page', 'keeping the CSRF token', [guard, 'session()->migrate(true);', 'session()->regenerate(true);']),
-  removal('open-page', 'noticing another instance', [guard, '$this->changed[] = $this->idOf($user);', '']),
+  removal('open-page', 'noticing another instance', [changes, '$guard->changed[] = $user;', '']),
   removal('token-password', 'noticing a changed model', [events, "'eloquent.updated: *' => 'updated',", '']),
   removal('longer-sessions', 'lengthening', [guard, '$this->outlast($this->sessionSeconds());', '']),
   removal('destroyed-session', 'ending its record', [guard, '$this->abandon($this->cookies->isKept());', '']),
+  removal('abandoned-impersonation', 'emptying the session', [guard, '$this->guards->discardEarlierValues();', '']),
+  removal('remembered-logout', 'shortening', [guard, '$this->loggedOutRemembered($event->user)', '$this->loggedOut()']),
+  removal('only-predis', 'using the installed client', [settings, 'self::library()', "'phpredis'"]),
+  removal('tenants-stancl', "the tenant's database", [users, '$this->placeOf($model))', "'')"]),
+  removal('tenants-connections', 'verifying the tenant', [
+    guard,
+    '!$user->is($this->owner())) {\n                $this->admit',
+    'false) { $this->admit',
+  ]),
   removal('worker', 'discarding a dead connection', [settings, "app('redis')->purge($name)", 'null']),
   removal('worker', 'keeping the connection', [settings, '] ??= match', '] = match']),
 ];

@@ -5,9 +5,11 @@ declare(strict_types=1);
 namespace Holdfast\Laravel;
 
 use Holdfast\Logins\Reason;
+use Illuminate\Auth\EloquentUserProvider;
 use Illuminate\Auth\Events\PasswordReset;
 use Illuminate\Auth\Events\Registered;
 use Illuminate\Contracts\Auth\Authenticatable;
+use Illuminate\Contracts\Auth\UserProvider;
 use Illuminate\Database\Eloquent\Model;
 
 /** @internal Follows the events that concern an account, and name no guard. */
@@ -38,29 +40,33 @@ final class AccountEvents
 
     public function passwordReset(PasswordReset $event): void
     {
-        foreach (app(Guards::class)->of($event->user) as $guard) {
+        foreach (app(Guards::class)->kindsOf($event->user) as $guard) {
             $guard->endAll($event->user, Reason::PASSWORD_CHANGE);
         }
     }
 
     /**
-     * Notices that the request's user has a new password, also with an API token, or through another instance of the
-     * model. Another user's new hash says nothing, because a login can rehash the password.
+     * Notices a new password, whoever saves it. In a transaction, it counts from the commit.
      *
      * @param array{Model} $payload
      */
     public function updated(string $event, array $payload): void
     {
-        [$user] = $payload;
-        if (!$user instanceof Authenticatable || !self::isOfRequest($user) || !self::hasNewPassword($user)) {
+        [$account] = $payload;
+        if (!$account instanceof Authenticatable) {
             return;
         }
-        $guards = app(Guards::class)->of($user);
-        if (array_filter($guards, fn (GuardLogins $guard) => $guard->isAttempting($user)) !== []) {
+        $before = (clone $account)->setRawAttributes($account->getRawOriginal());
+        if (PasswordWatch::hashOf($account) === PasswordWatch::hashOf($before)) {
             return;
         }
-        foreach ($guards as $guard) {
-            $guard->passwordWasSaved($user);
+        foreach (app(Guards::class)->kindsOf($account) as $guard) {
+            if (self::isRehash($guard->users->provider(), $before, $account)) {
+                continue;
+            }
+            $user = $guard->users->identify($account);
+            $end = fn () => $guard->passwordWasSaved($user, (string) $account->getAuthIdentifier());
+            $account->getConnection()->transactionLevel() > 0 ? $account->getConnection()->afterCommit($end) : $end();
         }
     }
 
@@ -72,25 +78,25 @@ final class AccountEvents
     public function deleted(string $event, array $payload): void
     {
         if ($payload[0] instanceof Authenticatable) {
-            rescue(fn () => app(Guards::class)->accountWasDeleted($payload[0]));
+            $end = fn (GuardLogins $guard) => $guard->accountWasDeleted($payload[0]);
+            rescue(fn () => array_map($end, app(Guards::class)->kindsOf($payload[0])));
         }
     }
 
-    private static function isOfRequest(Model $user): bool
+    /**
+     * Whether the earlier hash was outdated, and both hashes are of a password that has just been presented. Fortify
+     * rehashes the request's password without any event.
+     */
+    private static function isRehash(UserProvider $provider, Authenticatable $before, Authenticatable $after): bool
     {
-        $names = [auth()->getDefaultDriver(), ...(config('auth.guards.sanctum') === null ? [] : ['sanctum'])];
-        $isSame = fn (?object $other) => $other instanceof Model && $user->is($other);
-        $hasUser = fn (string $name) => auth($name)->hasUser() && $isSame(auth($name)->user());
+        $hasher = $provider instanceof EloquentUserProvider ? $provider->getHasher() : app('hash');
+        $fitsBoth = fn (mixed $password) => is_string($password)
+            && $provider->validateCredentials($before, ['password' => $password])
+            && $provider->validateCredentials($after, ['password' => $password]);
+        $isSame = fn () => $hasher->needsRehash((string) $before->getAuthPassword())
+            && ($fitsBoth(app(Guards::class)->attemptedPassword()) || $fitsBoth(request()->input('password')));
 
-        return auth()->hasResolvedGuards()
-            && (array_filter(app(Guards::class)->loggedOutUsers(), $isSame) || array_filter($names, $hasUser));
-    }
-
-    private static function hasNewPassword(Model&Authenticatable $user): bool
-    {
-        $before = (clone $user)->setRawAttributes($user->getRawOriginal());
-
-        // An account without a password throws in a strict model.
-        return rescue(fn () => $user->getAuthPassword() !== $before->getAuthPassword(), false, report: false);
+        // A hasher throws for a hash of another algorithm.
+        return rescue($isSame, false, report: false);
     }
 }

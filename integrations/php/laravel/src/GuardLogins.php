@@ -5,11 +5,10 @@ declare(strict_types=1);
 namespace Holdfast\Laravel;
 
 use Holdfast\Logins\Login;
-use Holdfast\Logins\LoginsException;
 use Holdfast\Logins\Reason;
 use Holdfast\Logins\Records;
 use Holdfast\Logins\SessionLogins;
-use Illuminate\Auth\EloquentUserProvider;
+use Holdfast\Logins\User;
 use Illuminate\Auth\Events;
 use Illuminate\Auth\SessionGuard;
 use Illuminate\Contracts\Auth\Authenticatable;
@@ -18,30 +17,30 @@ use Illuminate\Http\Request;
 /** One request's logins in one session guard. */
 final class GuardLogins extends SessionLogins
 {
+    use AccountChanges;
+
+    /** @internal */
+    public const REQUIREMENTS = 'holdfast-requirements';
     /** Where Laravel's `password.confirm` keeps its time, for all guards together. */
     private const PASSWORD_CONFIRMED = 'auth.password_confirmed_at';
-    private const REQUIREMENTS = 'holdfast-requirements';
 
+    /** @internal */
+    public readonly GuardUsers $users;
     private readonly SessionGuard $guard;
     private readonly string $field;
     private readonly RememberCookies $cookies;
     private readonly PasswordWatch $password;
+    private readonly BasicLogin $basic;
     /** The ID in the guard's session that this object has dealt with. */
     private ?string $id = null;
-    /** The application's function has yet to name the session's user. It may need the request's tenant. */
+    /** The guard has yet to load its user, who may be another tenant's. Later middleware can select the tenant. */
     private bool $isUnnamed = false;
-    /** @var list<string> the users whose accounts this request has deleted */
-    private array $deleted = [];
-    /** @var list<string> the session's user, once for each new hash of the password that Eloquent has saved */
-    private array $changed = [];
     /** @var array<string, mixed> the login as the session last had it, which an error must not lose */
     private array $saved = [];
     private bool $isOpen = false;
     private bool $isOutside = false;
     private bool $hasFailed = false;
     private bool $hasRecalled = false;
-    private bool $hasAttempted = false;
-    private bool $isBasicAttempt = false;
     /** The user whose credentials this request has presented. */
     private mixed $validated = null;
 
@@ -52,6 +51,8 @@ final class GuardLogins extends SessionLogins
         $this->field = "holdfast_$name";
         $this->cookies = new RememberCookies($this->guard->getRecallerName(), "holdfast_login_$name");
         $this->password = new PasswordWatch($this->guard);
+        $this->basic = new BasicLogin($this->field);
+        $this->users = new GuardUsers($name, $records);
     }
 
     public function start(): void
@@ -72,25 +73,30 @@ final class GuardLogins extends SessionLogins
             || ($isOnlyLogin && time() - session(self::PASSWORD_CONFIRMED, 0) < self::CONFIRMATION_SECONDS);
     }
 
-    /** @internal Checks the login of the session, or else that of the "remember me" cookie. */
+    public function markAsAuthenticated(mixed $user): void
+    {
+        parent::markAsAuthenticated($user);
+        if ($this->chain !== []) {
+            $this->followImpersonation();
+        }
+    }
+
+    /** @internal Checks the login of the session. That of a "remember me" cookie waits until the guard reads it. */
     public function open(): void
     {
         $this->isOpen = true;
         $id = session($this->guard->getName());
-        $this->id = $id === null || $this->isBasic() ? null : $this->textOf($id);
-        $claimedId = $id === null ? $this->cookies->claimedId() : null;
-        if ($this->records->hasUserFunction()) {
-            $this->isUnnamed = ($this->id ?? $claimedId) !== null;
-            $claims = $this->id === null ? [] : session("$this->field.chain", []);
-            if ($claims !== []) {
-                $this->admitSession(session($this->field), new Login(end($claims)[0]));
-            }
-        } elseif ($this->id !== null) {
-            $this->admitSession(session($this->field), new Login($this->id));
-        } elseif ($claimedId !== null && $this->admitRemembered($claimedId, $this->cookies->ofPackage)) {
-            // The guard has yet to verify its own cookie, and fires the event Login if that is valid.
-            $this->chain = [];
-            $this->guard->user();
+        $this->id = $id === null || $this->basic->isRepeated() ? null : $this->textOf($id);
+        $this->isUnnamed = $this->id !== null || ($id === null && $this->cookies->claimedId() !== null);
+        $claims = $this->id === null ? [] : session("$this->field.chain", []);
+        $claimed = $claims === [] ? null : (new Login(...end($claims)))->owner();
+        if ($claimed !== null && ($claimed->id === $this->id || $this->records->hasUserFunction())) {
+            $this->admitSession(session($this->field), $claimed->earlierLogin());
+        } elseif ($this->id !== null && !$this->records->hasUserFunction()) {
+            $this->admitSession(null, new Login($this->id, place: $this->users->currentPlace()));
+        }
+        if ($this->guard->hasUser()) {
+            $this->verify($this->guard->getUser());
         }
         $this->remember();
     }
@@ -99,8 +105,8 @@ final class GuardLogins extends SessionLogins
     public function admitOutside(Authenticatable $user): void
     {
         $this->isOutside = !$this->request()->hasSession();
-        if (!$this->isBasic()) {
-            $this->admitSession(session($this->field), new Login($this->userOf($user)));
+        if (!$this->basic->isRepeated()) {
+            $this->admitSession(session($this->field), $this->userOf($user)->earlierLogin());
         }
     }
 
@@ -117,15 +123,11 @@ final class GuardLogins extends SessionLogins
             $this->recordSilentLogin();
             $this->outlast($this->sessionSeconds());
         }
-        if (!$this->hasFailed) {
-            $this->followNewPassword();
-        }
+        $this->followNewPassword();
         if ($this->chain !== [] && end($this->chain)->isImpersonation) {
             $this->cookies->withdraw();
         }
-        foreach (array_splice($this->deleted, 0) as $user) {
-            rescue(fn () => $this->endLogins($user, Reason::ACCOUNT_DELETED));
-        }
+        $this->followDeletions();
     }
 
     /** @internal Ends a login that has left the session without a logout, as by `session()->invalidate()`. */
@@ -137,38 +139,33 @@ final class GuardLogins extends SessionLogins
         }
     }
 
-    /** @internal Whether the guard is about to admit this user by the password, which it may first rehash. */
-    public function isAttempting(Authenticatable $user): bool
+    /** @internal Removes the way back from an impersonation that has ended without a return. */
+    public function followImpersonation(): void
     {
-        return $this->hasAttempted && $user === $this->guard->getLastAttempted() && $user !== $this->guard->getUser();
-    }
-
-    /** @internal If this request is one of the user's devices, `settle` spares it, and ends the others. */
-    public function passwordWasSaved(Authenticatable $user): void
-    {
-        if ($this->id === $this->textOf($user->getAuthIdentifier())) {
-            $this->changed[] = $this->idOf($user);
-        } else {
-            $this->endAll($user, Reason::PASSWORD_CHANGE);
+        if (!$this->hasFailed && $this->hasAbandonedImpersonation()) {
+            $this->guards->discardEarlierValues();
         }
     }
 
-    /** @internal With `$isDeferred`, the logins end with the request, which may yet log another user in. */
-    public function accountWasDeleted(Authenticatable $account, bool $isDeferred): void
+    /**
+     * @internal
+     * @return list<string> the session's fields that make up this guard's login
+     */
+    public function fields(): array
     {
-        $user = $this->idOf($account);
-        $isDeferred ? $this->deleted[] = $user : $this->endLogins($user, Reason::ACCOUNT_DELETED);
+        return [$this->guard->getName(), $this->field, "password_hash_$this->name"];
     }
 
     /** @internal */
     public function handle(object $event): void
     {
         match ($event::class) {
-            Events\Attempting::class => $this->attempting($event),
+            Events\Attempting::class => $this->basic->noteAttempt($event->credentials),
             Events\Validated::class => $this->validated = $event->user->getAuthIdentifier(),
             Events\Authenticated::class => $this->loaded($event->user),
             Events\Login::class => $this->loggedIn($event),
-            Events\Logout::class, Events\CurrentDeviceLogout::class => $this->loggedOut(),
+            Events\Logout::class => $this->loggedOutRemembered($event->user),
+            Events\CurrentDeviceLogout::class => $this->loggedOut(),
             Events\OtherDeviceLogout::class => $this->loggedOutOthers(),
         };
     }
@@ -188,14 +185,9 @@ final class GuardLogins extends SessionLogins
         return !$this->isOutside;
     }
 
-    protected function idOf(mixed $user): string
+    protected function identify(mixed $user): User
     {
-        if (!$user instanceof Authenticatable && !$this->records->hasUserFunction()) {
-            return parent::idOf($user);
-        }
-        $account = $user instanceof Authenticatable ? $user : $this->accountOf($user);
-
-        return $this->records->userOf($account, $account->getAuthIdentifier());
+        return $user instanceof User ? $user : $this->users->identify($user);
     }
 
     /** @return array<string, self> */
@@ -208,11 +200,7 @@ final class GuardLogins extends SessionLogins
 
     protected function kind(): string
     {
-        $provider = $this->guard->getProvider();
-
-        return $provider instanceof EloquentUserProvider
-            ? $provider->getModel()
-            : config("auth.guards.$this->name.provider") ?? $this->name;
+        return $this->users->kind();
     }
 
     protected function requirements(): array
@@ -240,7 +228,7 @@ final class GuardLogins extends SessionLogins
 
     protected function clear(): void
     {
-        $fieldsOf = fn (self $other) => [$other->guard->getName(), $other->field, "password_hash_$other->name"];
+        $fieldsOf = fn (self $other) => $other->fields();
         $fields = array_merge([self::REQUIREMENTS], ...array_map($fieldsOf, array_values($this->others())));
         // A login form that is being sent must still pass its CSRF check.
         $kept = session()->only($this->request()->isMethodSafe() ? $fields : [...$fields, '_token']);
@@ -262,52 +250,32 @@ final class GuardLogins extends SessionLogins
     private function recordSilentLogin(): void
     {
         $id = session($this->guard->getName());
-        if ($this->hasFailed || $this->isBasic()) {
+        if ($this->hasFailed || $this->basic->isRepeated()) {
             return;
         }
         if ($this->isOpen && $id !== null && $this->textOf($id) !== $this->id) {
             $this->logIn($id, null, false);
         } elseif ($this->chain === [] && $this->records->isStandIn() && $this->guard->hasUser()) {
             // A test can leave the session alone, as `actingAs` does, or run without middleware.
-            $this->admitSession(null, new Login($this->userOf($this->guard->user())));
+            $this->admitSession(null, $this->userOf($this->guard->user())->earlierLogin());
         }
     }
 
-    /** Ends the user's other devices, or all of them if the request has since logged out. */
-    private function followNewPassword(): void
+    private function loaded(Authenticatable $account): void
     {
-        $user = session()->has($this->guard->getName()) ? $this->user() : null;
-        $changed = array_splice($this->changed, 0);
-        foreach (array_diff($changed, [$user]) as $former) {
-            $this->endLogins($former, Reason::PASSWORD_CHANGE);
-        }
-        if ($user !== null && (in_array($user, $changed, true) || $this->password->hasChanged($this->id))) {
-            $this->renewAndEndOthers();
-        }
+        $this->password->watch($account);
+        $this->verify($account);
     }
 
-    /** A guest's record is spared for the login that has replaced the guest without proof, and so depends on it. */
-    private function endLogins(string $user, string $reason): void
+    /** Refuses the session if its ID has led to another user than the one whose records were checked. */
+    private function verify(Authenticatable $account): void
     {
-        $isReplaced = $user === ($this->chain[0]->user ?? null) && $user !== $this->user();
-        $this->records->endAll($user, $isReplaced ? $this->chain[0] : null, $reason);
-    }
-
-    private function attempting(Events\Attempting $event): void
-    {
-        $this->hasAttempted = true;
-        $this->isBasicAttempt = $this->request()->getPassword() !== null
-            && $this->request()->getPassword() === ($event->credentials['password'] ?? null)
-            && in_array($this->request()->getUser(), $event->credentials, true);
-    }
-
-    private function loaded(Authenticatable $user): void
-    {
-        $id = $this->textOf($user->getAuthIdentifier());
-        $this->password->watch($user);
-        if ($this->isUnnamed && $id === $this->id) {
+        if ($this->textOf($account->getAuthIdentifier()) === $this->id && $this->isUnnamed) {
             $this->isUnnamed = false;
-            $this->admitSession(session($this->field), new Login($this->userOf($user)));
+            $user = $this->userOf($account);
+            if (!$user->is($this->owner())) {
+                $this->admitSession(session($this->field), $user->earlierLogin());
+            }
         }
     }
 
@@ -323,8 +291,8 @@ final class GuardLogins extends SessionLogins
                 $this->password->watch($event->user);
                 $this->save(false);
             }
-        } elseif ($this->isBasicAttempt && !$event->remember && $this->chain === []) {
-            session()->put($this->field, ['basic' => $this->basicHash()]);
+        } elseif ($this->basic->isAttempted && !$event->remember && $this->chain === []) {
+            $this->basic->store();
         } else {
             $this->logIn($id, $event->user, (bool) $event->remember);
         }
@@ -332,18 +300,24 @@ final class GuardLogins extends SessionLogins
 
     private function logIn(mixed $id, ?Authenticatable $account, bool $isRemembered): void
     {
+        $unread = $this->isUnnamed && $this->id === null ? $this->cookies->secret() : null;
         [$this->id, $this->isUnnamed] = [$this->textOf($id), false];
         $user = $this->userOf($account ?? $id);
+        if ($unread !== null) {
+            // The guard has never read the browser's "remember me" cookie, whose secret this login replaces.
+            $replaced = new Login($user->id, $unread, place: $user->place);
+            $this->guarded(fn () => $this->records->end($replaced, Reason::REPLACED));
+        }
         $isAuthenticated = $this->validated !== null && $this->validated === $id;
-        if ($isAuthenticated || $user !== $this->user()) {
+        if ($isAuthenticated || !$user->is($this->owner())) {
             // A login can rehash the password, which is no change.
             $this->password->reset();
             session()->forget(self::PASSWORD_CONFIRMED);
         }
-        Tenants::report();
         $rememberedFor = $isRemembered ? $this->cookies->minutes() * 60 : null;
-        $load = fn () => $account ?? $this->accountOf($id);
+        $load = fn () => $account ?? $this->users->accountOf($id);
         $this->enter($user, $isAuthenticated, $this->sessionSeconds(), $rememberedFor, $load);
+        $this->followImpersonation();
     }
 
     private function loggedOut(): void
@@ -354,31 +328,17 @@ final class GuardLogins extends SessionLogins
         $this->cookies->forgetSecret();
     }
 
-    /** `Auth::logoutOtherDevices()` has checked the password, and rehashed it. An earlier new hash was a change. */
-    private function loggedOutOthers(): void
+    /** `Auth::logout()` replaces the token of all the user's "remember me" cookies, in every guard. */
+    private function loggedOutRemembered(?Authenticatable $account): void
     {
-        $this->password->reset();
-        if (session()->has($this->guard->getName()) && !$this->isBasic()) {
-            $reason = count(array_splice($this->changed, 0)) > 1 ? Reason::PASSWORD_CHANGE : Reason::OTHER_DEVICE;
-            $this->confirm();
-            $this->renewAndEndOthers($reason) ?? abort(401, 'This login has ended.');
+        $this->loggedOut();
+        if ($account !== null && rescue($account->getRememberToken(...), report: false)) {
+            $ttl = max($this->sessionSeconds(), $this->coveredTtl);
+            foreach ($this->alike() as $guard) {
+                // The logout itself has succeeded, so a failure is only reported.
+                rescue(fn () => $guard->records->shorten($this->identify($account), $ttl, now()->getTimestamp()));
+            }
         }
-    }
-
-    /**
-     * Whether the session's login is from `auth.basic`, and this request repeats its credentials. A client without
-     * cookies logs in at each request, so such a login has no record, and is valid only with those credentials.
-     */
-    private function isBasic(): bool
-    {
-        $hash = session("$this->field.basic");
-
-        return $hash !== null && hash_equals($hash, $this->basicHash());
-    }
-
-    private function basicHash(): string
-    {
-        return hash_hmac('sha256', (string) $this->request()->getUserInfo(), (string) config('app.key'));
     }
 
     private function remember(): void
@@ -398,16 +358,10 @@ final class GuardLogins extends SessionLogins
         return (int) ceil(config('session.lifetime') * 60);
     }
 
-    private function accountOf(mixed $id): Authenticatable
+    /** Like `identify`, for the request's own user, whom an error must not leave logged in. */
+    private function userOf(mixed $user): User
     {
-        return $this->guard->getProvider()->retrieveById($id)
-            ?? throw new LoginsException("the guard \"$this->name\" has no user with this ID. Pass the user instead.");
-    }
-
-    /** Like `idOf`, for the request's own user, whom an error must not leave logged in. */
-    private function userOf(mixed $user): string
-    {
-        return $this->guarded(fn () => $this->idOf($user));
+        return $this->guarded(fn () => $this->identify($user));
     }
 
     private function textOf(mixed $id): string

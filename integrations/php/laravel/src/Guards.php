@@ -9,11 +9,9 @@ use Holdfast\Logins\Device;
 use Holdfast\Logins\LoginsException;
 use Holdfast\Logins\Reason;
 use Holdfast\Logins\Records;
-use Illuminate\Auth\EloquentUserProvider;
+use Illuminate\Auth\Events\Attempting;
 use Illuminate\Auth\Events\Authenticated;
-use Illuminate\Auth\Events\CurrentDeviceLogout;
 use Illuminate\Auth\Events\Login;
-use Illuminate\Auth\Events\Logout;
 use Illuminate\Auth\SessionGuard;
 use Illuminate\Contracts\Auth\Authenticatable;
 use Illuminate\Http\Request;
@@ -29,8 +27,9 @@ final class Guards
     private bool $hasServed = false;
     /** The user whom code outside a request with a session, such as a job, has last logged in. */
     private ?object $loggedInOutside = null;
-    /** @var list<?object> the users whom the running request has logged out, with null for a guard that had none */
-    private array $loggedOut = [];
+    private ?EarlierValues $earlier = null;
+    /** The password of the last attempt to log in, which Laravel may rehash. */
+    private mixed $attempted = null;
 
     /** @param list<mixed> $arguments */
     public function __call(string $method, array $arguments): mixed
@@ -46,7 +45,9 @@ final class Guards
 
     public function endAll(mixed $user, string $reason = Reason::APPLICATION): int
     {
-        return $this->selectedBy($user)[0]->endAll($user, $reason);
+        $guards = self::oneOfEachKind($this->selectedBy($user));
+
+        return array_sum(array_map(fn (GuardLogins $guard) => $guard->endAll($user, $reason), $guards));
     }
 
     public function markAsAuthenticated(mixed $user): void
@@ -85,21 +86,22 @@ final class Guards
 
     /**
      * @internal
-     * @return list<GuardLogins> those whose provider has this user. Another may have a different one with the same ID.
+     * @return list<GuardLogins> those whose provider has this user
      */
     public function of(Authenticatable $user): array
     {
-        $provides = function (string $name) use ($user): bool {
-            $provider = auth($name)->getProvider();
-            if (!$provider instanceof EloquentUserProvider) {
-                return get_debug_type($provider->retrieveById($user->getAuthIdentifier())) === get_debug_type($user);
-            }
-            $model = $provider->getModel();
+        $guards = array_map($this->guard(...), $this->names());
 
-            return $user instanceof $model && $user->getTable() === $provider->createModel()->getTable();
-        };
+        return array_values(array_filter($guards, fn (GuardLogins $guard) => $guard->users->includes($user)));
+    }
 
-        return array_map($this->guard(...), array_values(array_filter($this->names(), $provides)));
+    /**
+     * @internal
+     * @return list<GuardLogins> like `of`, for the calls that cover all guards of one kind
+     */
+    public function kindsOf(Authenticatable $user): array
+    {
+        return self::oneOfEachKind($this->of($user));
     }
 
     /** @internal Whether a request with a session is running. */
@@ -108,13 +110,17 @@ final class Guards
         return $this->request !== null;
     }
 
-    /**
-     * @internal
-     * @return list<?object>
-     */
-    public function loggedOutUsers(): array
+    /** @internal */
+    public function attemptedPassword(): mixed
     {
-        return $this->loggedOut;
+        return $this->attempted;
+    }
+
+    /** @internal Empties the session, except for its logins and for what this request has written. */
+    public function discardEarlierValues(): void
+    {
+        $fields = array_map(fn (string $name) => $this->guard($name)->fields(), $this->names());
+        $this->earlier?->discard([GuardLogins::REQUIREMENTS, ...array_merge(...$fields)]);
     }
 
     /** Serves a request whose session has been loaded. If this throws, Laravel does not save the session. */
@@ -123,6 +129,7 @@ final class Guards
         // An application can dispatch a request within another, which loads the session again.
         $outer = $this->request;
         [$this->request, $this->guards, $this->hasServed] = [$request, $outer === null ? [] : $this->guards, true];
+        $this->earlier ??= new EarlierValues($request->session()->all());
         try {
             try {
                 $guards = array_map($this->guard(...), $this->names());
@@ -137,21 +144,28 @@ final class Guards
             array_map(fn (GuardLogins $guard) => $guard->settle(), $guards);
             // The end of an impersonation can release the login of a guard that has already had its turn.
             array_map(fn (GuardLogins $guard) => $guard->release(), [...$guards, ...$guards]);
+            array_map(fn (GuardLogins $guard) => $guard->followImpersonation(), $guards);
 
             return $response;
         } finally {
-            [$this->request, $this->loggedOut] = [$outer, $outer === null ? [] : $this->loggedOut];
+            [$this->request, $this->earlier] = [$outer, $outer === null ? null : $this->earlier];
         }
     }
 
-    /** @param object $event one of Laravel's events of authentication */
-    public function handle(object $event): void
+    /**
+     * Returns false if the guard had already taken the event's user, who has now been refused.
+     *
+     * @param object $event one of Laravel's events of authentication
+     */
+    public function handle(object $event): bool
     {
         $isProtected = in_array($event->guard, $this->names(), true);
+        $isAdmission = $isProtected && ($event instanceof Login || $event instanceof Authenticated)
+            && auth($event->guard)->getUser() === $event->user;
+        if ($event instanceof Attempting) {
+            $this->attempted = $event->credentials['password'] ?? null;
+        }
         if ($this->request !== null && $isProtected) {
-            if ($event instanceof Logout || $event instanceof CurrentDeviceLogout) {
-                $this->loggedOut[] = $event->user;
-            }
             $this->guard($event->guard)->handle($event);
         } elseif ($isProtected && $this->isRecalledWithoutSession($event)) {
             $this->anew($event->guard)->handle($event);
@@ -161,14 +175,17 @@ final class Guards
             $this->loggedInOutside = $event->user;
             $this->reportUnseen($event->guard, $isProtected);
         }
+
+        return !$isAdmission || auth($event->guard)->hasUser();
     }
 
-    /** @internal */
-    public function accountWasDeleted(Authenticatable $user): void
+    /**
+     * @param list<GuardLogins> $guards
+     * @return list<GuardLogins>
+     */
+    private static function oneOfEachKind(array $guards): array
     {
-        foreach ($this->of($user) as $guard) {
-            $guard->accountWasDeleted($user, isDeferred: $this->isServing());
-        }
+        return collect($guards)->uniqueStrict(fn (GuardLogins $guard) => $guard->users->kind())->values()->all();
     }
 
     /** @return non-empty-list<GuardLogins> the default guard for an ID, and otherwise the user's own guards */

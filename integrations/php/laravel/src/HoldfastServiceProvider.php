@@ -22,6 +22,8 @@ final class HoldfastServiceProvider extends ServiceProvider
     {
         $this->mergeConfigFrom(self::CONFIG, 'holdfast');
         $this->app->singleton(Settings::class);
+        // A library for tenants changes the databases' settings as early as its own boot.
+        $this->app->instance(Databases::class, new Databases());
         $this->app->scoped(Guards::class);
         // Another package may create the session driver before this one boots.
         if (config('holdfast.strict_redis')) {
@@ -40,6 +42,7 @@ final class HoldfastServiceProvider extends ServiceProvider
             $middleware::class === LaravelStartSession::class
                 ? new StartSession(app('session'), fn () => app('cache'))
                 : $middleware);
+        // The result false keeps a refused user from the application's own listeners.
         $events->listen([
             Events\Attempting::class,
             Events\Validated::class,
@@ -48,16 +51,10 @@ final class HoldfastServiceProvider extends ServiceProvider
             Events\Logout::class,
             Events\CurrentDeviceLogout::class,
             Events\OtherDeviceLogout::class,
-        ], function (object $event): void {
-            app(Guards::class)->handle($event);
-        });
+        ], fn (object $event) => app(Guards::class)->handle($event) ? null : false);
         $events->subscribe(AccountEvents::class);
         // Octane keeps only what the application has resolved before its first request.
-        $settings = app(Settings::class);
-        // PHP-FPM boots for each request, so there the warning accompanies each login instead.
-        if ($this->app->runningInConsole() && !$settings->isTest()) {
-            $this->app->booted(Tenants::report(...));
-        }
+        app(Settings::class);
     }
 
     /** phpredis returns false for a command whose outcome is unknown, and Laravel would take that for a success. */

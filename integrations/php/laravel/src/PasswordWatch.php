@@ -45,10 +45,15 @@ final class PasswordWatch
         return $stored === null || self::of($stored) !== $this->first;
     }
 
+    /** False if the account has no password, for which a strict model or a GenericUser throws. */
+    public static function hashOf(Authenticatable $user): mixed
+    {
+        return rescue($user->getAuthPassword(...), false, report: false);
+    }
+
     /** @return array{string, mixed} */
     private static function of(Authenticatable $user): array
     {
-        // An account without a password throws in a strict model, and in a GenericUser.
-        return [(string) $user->getAuthIdentifier(), rescue($user->getAuthPassword(...), report: false)];
+        return [(string) $user->getAuthIdentifier(), self::hashOf($user)];
     }
 }

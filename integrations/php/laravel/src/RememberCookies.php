@@ -25,6 +25,13 @@ final class RememberCookies
         return $recaller->valid() ? $recaller->id() : null;
     }
 
+    public function secret(): ?string
+    {
+        $value = request()->cookies->all()[$this->ofPackage] ?? null;
+
+        return is_string($value) ? $value : null;
+    }
+
     /** Whether the browser has the guard's cookie after this response. */
     public function isKept(): bool
     {

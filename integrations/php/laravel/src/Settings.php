@@ -11,6 +11,7 @@ use Holdfast\Logins\Records;
 use Holdfast\Logins\RedisConnection;
 use Holdfast\Logins\StandIn;
 use Illuminate\Redis\RedisManager;
+use Predis\Client;
 
 /** @internal The application's settings and its connection, which outlive a request under Octane. */
 final class Settings
@@ -56,6 +57,7 @@ final class Settings
             '' => new RedisConnection(
                 fn () => app('redis')->connection($name)->client(),
                 fn () => app('redis')->purge($name),
+                isShared: true,
             ),
             default => self::connectionTo($url),
         };
@@ -66,8 +68,18 @@ final class Settings
         RedisConnection::checkUrl($url);
         $timeouts = array_fill_keys(['timeout', 'read_timeout', 'read_write_timeout'], RedisConnection::TIMEOUT);
         $servers = ['default' => ['url' => $url, 'port' => 6379, ...$timeouts]];
-        $library = config('database.redis.client', 'phpredis');
 
-        return new RedisConnection(fn () => (new RedisManager(app(), $library, $servers))->resolve()->client());
+        return new RedisConnection(fn () => (new RedisManager(app(), self::library(), $servers))->resolve()->client());
+    }
+
+    /** A new project names phpredis in its settings, even if it has only Predis. */
+    private static function library(): string
+    {
+        $installed = array_filter(['phpredis' => extension_loaded('redis'), 'predis' => class_exists(Client::class)]);
+        $configured = (string) config('database.redis.client');
+
+        return isset($installed[$configured]) ? $configured : key($installed) ?? throw new LoginsException(
+            'no Redis client is installed. Install the extension phpredis, or run `composer require predis/predis`.',
+        );
     }
 }

@@ -4,23 +4,27 @@ declare(strict_types=1);
 
 namespace Holdfast\Laravel;
 
+use Closure;
+
 /** @internal What the package knows about the libraries for tenants. */
 final class Tenants
 {
     private const STANCL = 'Stancl\Tenancy\Tenancy';
-    private const LIBRARIES = [
-        'stancl/tenancy' => self::STANCL,
-        'spatie/laravel-multitenancy' => 'Spatie\Multitenancy\Multitenancy',
-    ];
+    private const SPATIE = 'Spatie\Multitenancy\Multitenancy';
 
-    /** Warns if such a library is installed, and the application has not named its users. */
-    public static function report(): void
+    /** The name of the installed library, if any. */
+    public static function library(): ?string
     {
-        $library = app(Settings::class)->user === null ? key(array_filter(self::LIBRARIES, class_exists(...))) : null;
-        if ($library !== null) {
-            app('log')->warning("Holdfast: $library is installed, so two tenants' users with the same ID would see "
-                . "and end each other's devices. Tell them apart with Logins::userUsing().");
-        }
+        $classes = ['stancl/tenancy' => self::STANCL, 'spatie/laravel-multitenancy' => self::SPATIE];
+
+        return key(array_filter($classes, class_exists(...)));
+    }
+
+    /** The connection of the data that all tenants share, if a library names one. */
+    public static function centralConnection(): ?string
+    {
+        return config('tenancy.database.central_connection')
+            ?? config('multitenancy.landlord_database_connection_name');
     }
 
     /** The ID of the tenant that the library has made current, if any. */
@@ -34,5 +38,17 @@ final class Tenants
         };
 
         return $id === null ? null : (string) $id;
+    }
+
+    /** Runs the work once for each of the library's tenants, while that tenant is current. */
+    public static function each(Closure $work): void
+    {
+        if (app()->bound(self::STANCL)) {
+            app(self::STANCL)->runForMultiple(null, $work);
+        } elseif (config('multitenancy.tenant_model') !== null) {
+            foreach (config('multitenancy.tenant_model')::all() as $tenant) {
+                $tenant->execute($work);
+            }
+        }
     }
 }

@@ -12,6 +12,8 @@ final class Records
     private const HEADER_LENGTH_MAX = 256;
     /** Milliseconds of TTL for each second of a login. A check skips its write until the expiry would move by 1%. */
     private const TTL_FACTOR = 1020;
+    /** Allows for a record's last access being recorded late, and for clocks that differ. */
+    private const ACCESS_DELAY_MS = 300_000;
     private const TRANSITION_BATCH = 100;
 
     private readonly Closure|int|null $limit;
@@ -101,6 +103,22 @@ final class Records
         }
     }
 
+    /**
+     * Makes the user's devices end with their sessions, after the framework has revoked their "remember me" cookies.
+     *
+     * @param int $ttl the seconds for which the framework keeps an idle session
+     * @param int $now in seconds since 1970
+     */
+    public function shorten(User $user, int $ttl, int $now): void
+    {
+        $ms = $ttl * self::TTL_FACTOR;
+        $rows = $this->send('SESSION.LIST', $user->id, 'PREFIX', $this->keys($user->place) . 'd');
+        $command = fn (array $row) => $row[2] + $ms + self::ACCESS_DELAY_MS < $now * 1000
+            ? ['SESSION.END', $row[0], 'REASON', Reason::LOGOUT]
+            : ['PEXPIRE', $row[0], $ms, 'LT'];
+        $this->sendAll(array_map($command, $rows));
+    }
+
     /** Moves the record to a new secret. Returns null if it is gone. */
     public function renew(Login $login): ?Login
     {
@@ -162,6 +180,13 @@ final class Records
         return $this->sendAll([['EXISTS', $this->marker()], ['EXISTS', $this->marker($tenant, $place)]]) !== [0, 0];
     }
 
+    public function requireFirstTransition(?string $tenant = null, string $place = ''): void
+    {
+        if ($this->hasRunTransition($tenant, $place)) {
+            throw new LoginsException('the transition has run already. A second run would revive ended logins.');
+        }
+    }
+
     /** Makes every later transition fail, also for single tenants. */
     public function closeTransition(): void
     {
@@ -184,9 +209,7 @@ final class Records
         if ($tenant !== null && $this->user === null) {
             throw new LoginsException("a tenant's transition needs the setting `user`, which tells users apart.");
         }
-        if ($this->hasRunTransition($tenant, $place)) {
-            throw new LoginsException('the transition has run already. A second run would revive ended logins.');
-        }
+        $this->requireFirstTransition($tenant, $place);
         $rest = ['{"agent":"","address":""}', 'PX', $ms, 'LIFETIME', $ms];
         [$count, $batch] = [0, []];
         foreach ($users as $id) {

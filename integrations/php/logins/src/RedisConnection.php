@@ -27,9 +27,13 @@ final class RedisConnection implements Connection
     /**
      * @param Closure(): object $connect is called at the first command, and at the first one after a failure
      * @param ?Closure(): mixed $discard is called after a failure, if `$connect` would return the same dead client
+     * @param bool $isShared the application also uses the client, and has chosen its timeout
      */
-    public function __construct(private readonly Closure $connect, private readonly ?Closure $discard = null)
-    {
+    public function __construct(
+        private readonly Closure $connect,
+        private readonly ?Closure $discard = null,
+        private readonly bool $isShared = false,
+    ) {
     }
 
     /** @throws LoginsException unless a Redis client can use the URL */
@@ -45,10 +49,13 @@ final class RedisConnection implements Connection
         [$isReused, $start] = [$this->client !== null, microtime(true)];
         try {
             $client = $this->client ??= ($this->connect)();
-
-            return $client instanceof ClientInterface
+            $restore = $this->isShared ? ReadTimeout::set($client, self::TIMEOUT) : null;
+            $replies = $client instanceof ClientInterface
                 ? array_map(fn (array $words) => self::throughPredis($client, $words), $commands)
                 : self::throughPhpRedis($client, $commands);
+            $restore?->__invoke();
+
+            return $replies;
         } catch (LoginsException $error) {
             throw $error;
         } catch (Throwable $error) {

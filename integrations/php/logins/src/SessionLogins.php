@@ -27,7 +27,7 @@ abstract class SessionLogins
     /** The TTL of the device's record, if this request has created it. A check with a TTL leaves it pending. */
     private ?int $createdFor = null;
     /** The session's TTL that the records are known to outlast. */
-    private int $coveredTtl = 0;
+    protected int $coveredTtl = 0;
     private bool $isMachine = false;
     /** The user whom the application has authenticated in this request. */
     private ?User $proven = null;

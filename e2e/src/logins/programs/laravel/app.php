@@ -3,7 +3,8 @@
 // project's files, so these settings read the same variables. The package is discovered if Composer has installed it in `vendor`.
 require_once 'Illuminate/autoload.php';
 require_once __DIR__ . '/classes.php';
-if (env('REDIS_CLIENT') === 'predis') require_once 'Predis/autoload.php';
+require_once __DIR__ . '/tenancy.php';
+if (env('REDIS_CLIENT') === 'predis' || !extension_loaded('redis')) require_once 'Predis/autoload.php';
 // The other files are 0.9.0's recipe.
 foreach (['vendor/autoload.php', 'users.php'] as $file) if (file_exists($file)) require_once getcwd() . "/$file";
 
@@ -55,7 +56,7 @@ $app->afterBootstrapping(LoadConfiguration::class, function () use ($entries) {
         'hashing' => ['driver' => 'bcrypt', 'bcrypt' => ['rounds' => 4]],
         'logging' => ['default' => 'errors', 'channels' => ['errors' => ['driver' => 'errorlog']]],
         'session' => [
-            'driver' => env('SESSION_DRIVER'),
+            'driver' => env('SESSION_DRIVER', 'file'),
             'files' => getcwd() . '/storage/sessions',
             'store' => env('SESSION_STORE'),
             'lifetime' => env('LIFETIME_S', 7200) / 60,
@@ -68,6 +69,9 @@ $app->afterBootstrapping(LoadConfiguration::class, function () use ($entries) {
         ],
         'view' => ['paths' => [getcwd()], 'compiled' => getcwd() . '/storage/views'],
     ]);
+    if (env('TENANCY')) Tenant::configure();
+    // A request from before the package was installed.
+    if (isset($_GET['unprotected'])) config(['holdfast.logins' => false]);
 });
 $app->afterBootstrapping(RegisterProviders::class, fn () => file_exists('register.php') && require getcwd() . '/register.php');
 $app->booted(function () {
@@ -79,6 +83,6 @@ $app->booted(function () {
         Holdfast\Laravel\Logins::limitUsing(fn (User $user) => env('LIMIT'));
     }
     View::addExtension('html', 'blade');
-    require __DIR__ . '/routes.php';
+    require __DIR__ . (env('FIRST_SCREEN') ? '/first-screen.php' : '/routes.php');
 });
 return $app;

@@ -1,7 +1,6 @@
 <?php
 use Illuminate\Auth\AuthenticationException;
 use Illuminate\Auth\Middleware as Auth;
-use Illuminate\Support\Facades\DB;
 use Symfony\Component\HttpKernel\Exception\HttpExceptionInterface;
 
 /** As in stancl/tenancy. */
@@ -20,8 +19,9 @@ class User extends Illuminate\Foundation\Auth\User
     public static function open(int|string $id, string $name): static
     {
         $table = (new static())->getTable();
-        DB::statement('PRAGMA synchronous = OFF');
-        DB::statement("CREATE TABLE IF NOT EXISTS $table (id INT PRIMARY KEY, name TEXT UNIQUE, password TEXT, remember_token TEXT)");
+        $database = (new static())->getConnection();
+        $database->statement('PRAGMA synchronous = OFF');
+        $database->statement("CREATE TABLE IF NOT EXISTS $table (id INT PRIMARY KEY, name TEXT UNIQUE, password TEXT, remember_token TEXT)");
         // With a token from the start, simultaneous first logins do not replace each other's.
         static::insertOrIgnore(['id' => $id, 'name' => $name, 'password' => bcrypt('secret'), 'remember_token' => "token-$id"]);
         return static::named($name);
@@ -35,6 +35,11 @@ class User extends Illuminate\Foundation\Auth\User
 
 class Admin extends User
 {
+    /** All tenants share the administrators, as with the libraries' traits. */
+    public function getConnectionName()
+    {
+        return 'sqlite';
+    }
 }
 
 class TrustProxies extends Illuminate\Http\Middleware\TrustProxies
@@ -50,13 +55,14 @@ class Kernel extends Illuminate\Foundation\Http\Kernel
             Illuminate\Cookie\Middleware\EncryptCookies::class,
             Illuminate\Cookie\Middleware\AddQueuedCookiesToResponse::class,
             Illuminate\Session\Middleware\StartSession::class,
+            Illuminate\View\Middleware\ShareErrorsFromSession::class,
             Illuminate\Foundation\Http\Middleware\VerifyCsrfToken::class,
         ],
     ];
     protected $middlewareAliases = [
         'auth' => Auth\Authenticate::class,
         'auth.basic' => Auth\AuthenticateWithBasicAuth::class,
-        'password.confirm' => Auth\RequirePassword::class,
+        'throttle' => Illuminate\Routing\Middleware\ThrottleRequests::class,
     ];
 }
 
@@ -64,6 +70,7 @@ class Handler extends Illuminate\Foundation\Exceptions\Handler
 {
     public function render($request, Throwable $error)
     {
+        if ($error instanceof Illuminate\Validation\ValidationException) return parent::render($request, $error);
         $status = match (true) {
             $error instanceof HttpExceptionInterface => $error->getStatusCode(),
             $error instanceof AuthenticationException => 401,

@@ -2,7 +2,7 @@
 <!-- The settings of a new Laravel project. They say nothing about Holdfast. -->
 <phpunit cacheResult="false">
   <testsuites>
-    <testsuite name="Feature"><file>ShopTest.php</file></testsuite>
+    <testsuite name="Feature"><directory>tests</directory></testsuite>
   </testsuites>
   <php>
     <env name="APP_ENV" value="testing"/>

@@ -2,11 +2,23 @@
 // The routes of ../../README.md. With `?guard=admin`, they use the second guard.
 use Holdfast\Laravel\Logins;
 use Illuminate\Auth\Events\{PasswordReset, Registered};
-use Illuminate\Support\Facades\{Auth, Cache, Route};
+use Illuminate\Support\Facades\{Artisan, Auth, Cache, Route};
+
+if (env('TENANCY')) {
+    // The libraries select the tenant before the session starts. An application's own middleware often follows it.
+    $kernel = app(Illuminate\Contracts\Http\Kernel::class);
+    env('TENANCY') === 'connections' ? $kernel->appendMiddlewareToGroup('web', SelectTenant::class) : $kernel->pushMiddleware(SelectTenant::class);
+    // One process serves several tenants, as a queue's worker does.
+    Artisan::command('new-password {id} {tenants*}', function () {
+        foreach ($this->argument('tenants') as $name) {
+            (new Tenant($name))->execute(fn () => User::find($this->argument('id'))->update(['password' => bcrypt('secret')]));
+        }
+    });
+}
 
 Route::get('/register/{name}', fn (string $name) => [
     'id' => (request('guard') ? Admin::class : User::class)::open(request('id', random_int(1, 2 ** 48)), $name)->id,
-]);
+])->middleware(env('TENANCY') ? SelectTenant::class : []);
 Route::get('/count/{name}', fn (string $name) => (string) Cache::increment($name));
 Route::get('/lock', fn () => Cache::lock(getenv('HELD_URL'), 10)->block(60, fn () => file_get_contents(getenv('HELD_URL'))));
 Route::get('/outside', function () {
@@ -23,7 +35,6 @@ Route::post('/profile', $updateProfile)->middleware(['web', 'auth']);
 
 Route::middleware('web')->group(function () {
     if (file_exists('devices.php')) require getcwd() . '/devices.php';
-    Route::get('/confirm-password', fn () => 'Confirm your password')->name('password.confirm');
     Route::get('/basic', fn () => ['user' => Auth::user()->name])->middleware('auth.basic:web,name');
     Route::get('/token', fn () => ['user' => Auth::onceUsingId(User::named(request()->bearerToken())->id)->name]);
 
@@ -89,7 +100,13 @@ Route::middleware('web')->group(function () {
                     echo 'end';
                 });
             case 'reset':
-                event(new PasswordReset(tap(User::named($word))->update(['password' => bcrypt('another')])));
+                event(new PasswordReset(tap(User::named($word))->updateQuietly(['password' => bcrypt('another')])));
+                break;
+            case 'drop-password':
+                User::named($word)->updateQuietly(['password' => null]);
+                break;
+            case 'reset-admin':
+                Admin::named($word)->update(['password' => bcrypt('another')]);
                 break;
             case 'remove':
                 User::named($word)->delete();

@@ -23,4 +23,6 @@ while ($socket = stream_socket_accept($server, -1)) {
     fwrite($socket, "$response");
     fclose($socket);
     $app->forgetScopedInstances();
+    // Octane gives each request a copy of the settings.
+    if (env('TENANCY')) Tenant::select(null);
 }
