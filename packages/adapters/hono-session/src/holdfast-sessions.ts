@@ -65,7 +65,7 @@ export class HoldfastSessions {
       const storage = new RequestStorage(this.#store, this.#settings);
       context.set('sessionStorage', storage);
       await next();
-      const { session } = context.var as { readonly session?: HonoSession };
+      const session = context.get('session' as never) as HonoSession | undefined;
       // A session that is deleted unread only loses its cookie. Reading it reveals the ID, which the cookie has encrypted.
       if (storage.isUnused && session !== undefined && isDeleted(session)) {
         await session.get();
