@@ -25,14 +25,14 @@ function watchedClient(fail: (words: string[]) => string | false = () => false) 
 
 /** express-session as a bundler leaves it, whose functions have lost their names. */
 async function minifiedSession(): Promise<typeof session> {
-  const require = createRequire(createRequire(import.meta.url).resolve('express-session'));
-  const { code } = await transform(await readFile(require.resolve('./index.js'), 'utf8'), {
+  const file = createRequire(import.meta.url).resolve('express-session');
+  const { code } = await transform(await readFile(file, 'utf8'), {
     minify: true,
     format: 'cjs',
   });
   assert.doesNotMatch(code, /ondestroy/);
   const module = { exports: {} };
-  compileFunction(code, ['exports', 'require', 'module'])(module.exports, require, module);
+  compileFunction(code, ['exports', 'require', 'module'])(module.exports, createRequire(file), module);
   return module.exports as typeof session;
 }
 
