@@ -80,6 +80,18 @@ async function logOutEverywhere(site: Site): Promise<void> {
   }
 }
 
+/** Tenants that the starter cannot see have different names and equal IDs. The limit is one device. */
+async function equalIds(site: Site): Promise<void> {
+  await using app = await start(site);
+  const ann = accountOf('ann');
+  const bob = accountOf('bob', ann.id);
+  const browsers = [await app.addDevice(ann), await app.addDevice(bob), await app.addDevice(bob)];
+  const users = () => Promise.all(browsers.map((browser) => app.user(browser)));
+  assert.deepEqual(await users(), [ann.name, null, bob.name], 'the limit must count each name by itself');
+  await site.servers.store.cluster.run('delete', '--user', ann.id);
+  assert.deepEqual(await users(), [null, null, null], 'a login outlived a deletion by its ID');
+}
+
 /** Both releases share the sessions, and each must admit and end what the other has begun. */
 async function besidePreviousRelease(site: Site): Promise<void> {
   const spawnOld = await site.withPackageOf(await builtRelease());
@@ -204,6 +216,7 @@ export function plainCases(libraries: string): Readonly<Record<string, Case>> {
     };
   return {
     'first-screen': { run: on(logOutEverywhere, `--spring.autoconfigure.exclude=${WITHOUT_REDIS}`) },
+    'equal-ids': { run: on(equalIds, '--holdfast.logins.limit=1'), isSlow: true },
     'ids-beside-previous-release': { run: on(besidePreviousRelease), isSlow: true },
     'users-file': { run: on(transitionFile), isSlow: true },
     'signed-cookie': { run: (site) => signedCookie(site, launch), isSlow: true },

@@ -85,5 +85,7 @@ export const springRemovals: readonly Removal[] = [
   removal('refused-impersonation', 'ending the later records', CHAIN, '.filter(Login::hasSecret);', '.limit(0);'),
   removal('abandoned-impersonation', 'emptying the session', 'LoginSession', 'leftovers.noteAllOf(session);', ''),
   removal('first-screen', "the principal's ID", 'Aliases', 'if (id != null) return', 'if (false) return'),
+  removal('tenants', 'refusing tenants', 'Tenants', 'if (!hasTenants) return;', 'if (true) return;'),
+  removal('redisson', 'sharing only some factories', 'FactoryLink', 'one.isAssignableFrom(type)', 'true'),
   removal('signed-cookie', "keeping the record's expiry", 'Records', 'if (keepsExpiry)', 'if (false)'),
 ];

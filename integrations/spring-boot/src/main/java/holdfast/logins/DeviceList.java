@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.json.JsonParseException;
@@ -19,16 +18,15 @@ import org.springframework.boot.json.JsonParserFactory;
 
 /** A user's devices. Pending logins with the same agent and address are folded, and so are machines. */
 final class DeviceList {
-  /** In the value of a record whose login has another: the start of that record's key. */
+  /** In the value of a record whose login has another: the key with which that record was created. */
   static final String TWIN = "twin";
 
   /** The rows of each device, oldest first. */
   private final Map<Object, List<List<?>>> groups = new LinkedHashMap<>();
-  private final List<List<?>> halves = new ArrayList<>();
   private final String currentKey;
 
   /**
-   * Takes the replies to SESSION.LIST, first for the user's name, and then for her alias.
+   * Takes the replies to SESSION.LIST, first for the user's name, and then for her LDAP name in lower case.
    *
    * @param currentKey names the request's own record, which is always a device by itself, or is empty
    * @param exists tells whether a key exists
@@ -63,22 +61,17 @@ final class DeviceList {
         .toList();
   }
 
-  /** The remaining records of ended devices. A pending record may still be waiting for its second. */
-  List<String> keysOfHalves() {
-    var devices = halves.stream().filter(row -> idOf(row).startsWith("d") && textOf(row.get(5)).isEmpty());
-    return devices.map(DeviceList::keyOf).toList();
-  }
-
-  /** A login with two records has ended if either is gone. */
+  /**
+   * A login with two records has ended if either is gone. A renamed record is always listed, because a starter of
+   * 0.11.0 leaves the second record behind when it replaces a secret.
+   */
   private List<List<?>> onePerLogin(List<List<?>> rows, Predicate<String> exists) {
-    var listed = rows.stream().map(DeviceList::keyOf).collect(Collectors.toSet());
     var seen = new HashSet<String>();
     var kept = new ArrayList<List<?>>();
     for (var row : rows) {
       var twin = twinOf(row);
-      boolean isLive = twin == null || keyOf(row).equals(currentKey) || listed.contains(twin) || exists.test(twin);
-      if (!isLive) halves.add(row);
-      else if (!seen.contains(twin)) kept.add(row);
+      boolean needsTwin = twin != null && twin.equals(firstTwinOf(row)) && !keyOf(row).equals(currentKey);
+      if (!seen.contains(twin) && (!needsTwin || exists.test(twin))) kept.add(row);
       seen.add(keyOf(row));
     }
     kept.sort(Comparator.comparingLong(row -> (Long) row.get(1)));
@@ -94,7 +87,12 @@ final class DeviceList {
   }
 
   private static @Nullable String twinOf(List<?> row) {
-    return detailsOf(textOf(row.get(3))).get(TWIN) instanceof String prefix ? prefix + Login.twinOf(idOf(row)) : null;
+    var first = firstTwinOf(row);
+    return first == null ? null : first.substring(0, first.lastIndexOf(':') + 1) + Login.twinOf(idOf(row));
+  }
+
+  private static @Nullable String firstTwinOf(List<?> row) {
+    return detailsOf(textOf(row.get(3))).get(TWIN) instanceof String key ? key : null;
   }
 
   private Device deviceOf(List<?> row, int count) {

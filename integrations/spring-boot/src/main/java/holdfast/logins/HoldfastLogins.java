@@ -7,7 +7,7 @@ import org.springframework.security.core.userdetails.UserDetails;
 
 /**
  * The bean that lists and ends devices. A user is the result of {@link LoginUserId}, or else a principal's name.
- * The methods that take an account also find its logins under a former name, if it has getId().
+ * Ending an account also ends its logins under a former name, if its getId() is a random UUID.
  *
  * <p>A method that needs a login throws InsufficientAuthenticationException without one, as {@link #end} and
  * {@link #endOthers} also do unless {@link #isConfirmed}. Spring Security then shows its login form. A failed command

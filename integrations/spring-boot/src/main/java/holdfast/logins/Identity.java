@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * @param alias what the user keeps when her name changes, or is typed in another case
  */
 record Identity(String name, @Nullable Owner alias) {
+  /** An ID that people may share has separate keys for each name, so that only an operator can end them all. */
   List<Owner> owners() {
-    return alias == null ? List.of(Owner.named(name)) : List.of(Owner.named(name), alias);
+    if (alias == null) return List.of(Owner.named(name));
+    var scope = alias.isOnePerson() ? alias.scope() : alias.scope() + Login.hashOf(name) + ":";
+    return List.of(Owner.named(name), new Owner(scope, alias.user()));
   }
 }

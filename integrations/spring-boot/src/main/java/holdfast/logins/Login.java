@@ -55,6 +55,10 @@ record Login(String user, String secret, boolean isImpersonation) {
     return parts.length == 2 ? new Owner(parts[0], parts[1]) : null;
   }
 
+  Identity identity() {
+    return new Identity(user, alias());
+  }
+
   /** Turns the ID of either record of a login into that of the other, so that a list can pair them. */
   static String twinOf(String id) {
     return id.charAt(0) + new StringBuilder(id.substring(1)).reverse().toString();
@@ -66,10 +70,13 @@ record Login(String user, String secret, boolean isImpersonation) {
 
   /** The end of its record's key. */
   String id() {
-    var letter = !hasSecret() ? "t" : isImpersonation ? "i" : "d";
+    return !hasSecret() ? "t" + hashOf(user) : (isImpersonation ? "i" : "d") + hashOf(secret);
+  }
+
+  static String hashOf(String text) {
     try {
-      var hash = MessageDigest.getInstance("SHA-256").digest((hasSecret() ? secret : user).getBytes(UTF_8));
-      return letter + HexFormat.of().formatHex(hash).substring(0, HASH_DIGITS);
+      var hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(UTF_8));
+      return HexFormat.of().formatHex(hash).substring(0, HASH_DIGITS);
     } catch (NoSuchAlgorithmException error) {
       throw new IllegalStateException(error);
     }

@@ -95,7 +95,7 @@ final class LoginChain {
     if (from.current() == null && administrator == null) return newDevice(authentication, ttlS);
     var identity = users.identityOf(authentication);
     boolean isRenamed = administrator == null && identity.alias() != null && from.current() != null
-        && identity.alias().equals(from.current().alias());
+        && identity.alias().isOnePerson() && identity.alias().equals(from.current().alias());
     if (isRenamed) return rename(from, authentication, ttlS);
     // SwitchUserFilter ends one impersonation when it starts the next.
     int at = from.indexOf(administrator);

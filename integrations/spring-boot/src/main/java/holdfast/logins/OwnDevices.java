@@ -42,7 +42,11 @@ record OwnDevices(RequestLogins logins, Records records) {
     logins.session.store(state.with(chain, state.authenticatedMs()));
     logins.cookies.reissue();
     logins.issueCompanion();
-    return records.endAll(logins.identity(), renewed, reason);
+    // An earlier login with this ID is probably under a former name. If not, it is still this person's own account.
+    var former = chain.stream()
+        .filter(one -> one != renewed && one.alias() != null && one.alias().equals(login.alias()));
+    return records.endAll(logins.identity(), renewed, reason)
+        + former.mapToLong(one -> records.endAll(one.identity(), one, reason)).sum();
   }
 
   private Login confirmed() {

@@ -52,18 +52,13 @@ final class Records {
     var agent = cleaned(client.agent());
     var address = properties.addresses() ? cleaned(client.address()) : "";
     var entries = entriesOf(login);
-    if (limit != null && entries.size() > 1) {
-      // An operator ends one record of a device. The limit must not keep the other at the expense of a live device.
-      var halves = list(new Identity(login.user(), login.alias()), null).keysOfHalves();
-      halves.forEach(key -> endKey(key, Reasons.APPLICATION));
-    }
     for (var entry : entries) {
       var details = new HashMap<>(Map.of("agent", agent, "address", address));
-      for (var other : entries) if (other != entry) details.put(DeviceList.TWIN, prefixOf(other.owner()));
+      for (var other : entries) if (other != entry) details.put(DeviceList.TWIN, other.key());
       var value = JsonWriter.standard().writeToString(details);
       var words = wordsOf(entry, value, "PX", "" + msOf(ttlS), "AGENT", agent);
       if (properties.lifetime() != null) words.addAll(List.of("LIFETIME", "" + properties.lifetime().toMillis()));
-      if (limit != null && !client.isMachine()) {
+      if (limit != null && !client.isMachine() && entry.owner().isName()) {
         words.addAll(List.of("LIMIT", "" + limit, "PREFIX", prefixOf(entry.owner()) + "d"));
       }
       words.addAll(addressOption(address));
@@ -117,6 +112,7 @@ final class Records {
   DeviceList list(Identity identity, @Nullable Login current) {
     var rows = new ArrayList<List<?>>();
     for (var owner : identity.owners()) {
+      if (!owner.isName()) continue;
       String[] words = {owner.user(), "PREFIX", prefixOf(owner), "WITHVALUES", "WITHSTATE", "WITHADDRESSES"};
       for (var row : (List<?>) server.send("SESSION.LIST", words)) rows.add((List<?>) row);
     }
@@ -215,10 +211,10 @@ final class Records {
   }
 
   private List<Entry> entriesOf(Login login) {
-    var first = new Entry(keyOf(login), Owner.named(login.user()));
-    var alias = login.alias();
-    if (alias == null) return List.of(first);
-    return List.of(first, new Entry(prefixOf(alias) + Login.twinOf(login.id()), alias));
+    var owners = login.identity().owners();
+    var first = new Entry(keyOf(login), owners.get(0));
+    if (owners.size() == 1) return List.of(first);
+    return List.of(first, new Entry(prefixOf(owners.get(1)) + Login.twinOf(login.id()), owners.get(1)));
   }
 
   private String keyOf(Login login) {

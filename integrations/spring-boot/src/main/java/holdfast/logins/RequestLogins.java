@@ -142,7 +142,7 @@ final class RequestLogins {
     var authentication = Users.authenticationOf(session.context());
     boolean isDerived = login.alias() == null && authentication != null;
     var derived = isDerived ? users.identityOf(authentication) : null;
-    return derived != null && derived.name().equals(login.user()) ? derived : new Identity(login.user(), login.alias());
+    return derived != null && derived.name().equals(login.user()) ? derived : login.identity();
   }
 
   /** Logs the request out without Spring's own logout, which would revoke the "remember me" tokens of all devices. */

@@ -6,6 +6,7 @@ import static org.springframework.test.web.servlet.request.MockMvcRequestBuilder
 
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -39,6 +40,10 @@ class DefaultsTest {
   private MockMvc mvc;
   @Autowired
   private HoldfastLogins logins;
+  @Autowired
+  private Server server;
+  @Autowired
+  private HoldfastLoginsProperties properties;
 
   @SuppressWarnings("serial")
   private static class Customer extends User {
@@ -46,8 +51,10 @@ class DefaultsTest {
       super(name, "", List.of());
     }
 
-    public long getId() {
-      return Long.parseLong(getUsername().replaceAll("\\D", ""));
+    public Object getId() {
+      long number = Long.parseLong(getUsername().replaceAll("\\D", ""));
+      if (getUsername().contains("#")) return new UUID(0x4000, Long.MIN_VALUE + number);
+      return getUsername().contains("=") ? new UUID(0, number) : number;
     }
   }
 
@@ -58,7 +65,10 @@ class DefaultsTest {
     }
   }
 
-  /** A name with digits has them as its ID, and any other is from LDAP. */
+  /**
+   * A name with digits has them as its ID. That has the form of a random UUID after "#", and of a counted UUID after
+   * "=". Any other name is from LDAP.
+   */
   private static UserDetails accountOf(String name) {
     if (name.matches(".*\\d")) return name.startsWith("clerk") ? new Clerk(name) : new Customer(name);
     var account = new LdapUserDetailsImpl.Essence();
@@ -109,7 +119,8 @@ class DefaultsTest {
     }
 
     @GetMapping("/end")
-    long end(HttpServletRequest request, String id) {
+    long end(HttpServletRequest request, String id, String confirmed) {
+      if (confirmed != null) logins.confirm(request);
       return id == null ? logins.endOthers(request) : logins.end(request, id) ? 1 : 0;
     }
   }
@@ -134,20 +145,80 @@ class DefaultsTest {
   }
 
   @Test
-  void listsAndEndsLoginsUnderAnotherName() throws Exception {
-    for (var names : List.of(List.of("ann1", "anna1", "annie1"), List.of("LENA", "lena", "Lena"))) {
-      var first = new Browser(names.get(0));
-      var second = new Browser(names.get(1));
-      var own = new Browser(names.get(2));
-      assertThat(own.page()).isEqualTo(names.get(2) + " on 3");
-      var ids = logins.devicesOf(accountOf(names.get(2))).stream().map(Device::id).toList();
-      assertThat(own.send(get("/end").param("id", ids.get(0)))).isEqualTo("1");
-      assertThat(own.send(get("/end"))).isEqualTo("1");
-      assertThat(List.of(first.page(), second.page())).containsOnly("nobody");
-      assertThat(own.page()).isEqualTo(names.get(2) + " on 1");
-      assertThat(logins.endAll(accountOf(names.get(1)), "password-change")).isEqualTo(1);
-      assertThat(own.page()).isEqualTo("nobody");
+  void listsAndEndsLoginsUnderAnotherSpelling() throws Exception {
+    var first = new Browser("LENA");
+    first.send(get("/end"));
+    var second = new Browser("lena");
+    var own = new Browser("Lena");
+    assertThat(own.page()).isEqualTo("Lena on 3");
+    assertThat(own.send(get("/end").param("id", logins.devicesOf("lena").get(0).id()))).isEqualTo("1");
+    assertThat(own.send(get("/end"))).isEqualTo("1");
+    assertThat(List.of(first.page(), second.page())).containsOnly("nobody");
+    assertThat(own.page()).isEqualTo("Lena on 1");
+    assertThat(logins.endAll(accountOf("lena"), "password-change")).isEqualTo(1);
+    assertThat(own.page()).isEqualTo("nobody");
+  }
+
+  @Test
+  void keepsApartTenantsWithEqualIds() throws Exception {
+    for (var id : List.of("1", "=1")) {
+      var other = new Browser("bob@globex" + id);
+      var name = "ann@acme" + id;
+      var own = new Browser(name);
+      assertThat(own.page()).isEqualTo(name + " on 1");
+      assertThat(own.send(get("/end").param("id", logins.devicesOf("bob@globex" + id).get(0).id()))).isEqualTo("0");
+      assertThat(own.send(get("/end"))).isEqualTo("0");
+      for (int count = 0; count < 3; count++) new Browser(name);
+      assertThat(logins.endAll(accountOf(name), "password-change")).isEqualTo(3);
+      assertThat(other.page()).isEqualTo("bob@globex" + id + " on 1");
     }
+  }
+
+  @Test
+  void evictsNoPendingLoginOfAnotherTenant() throws Exception {
+    var other = mvc.perform(post("/login").param("username", "bob@globex9")).andReturn().getRequest().getSession();
+    for (int count = 0; count < 100; count++) mvc.perform(post("/login").param("username", "ann@acme9"));
+    var page = mvc.perform(get("/").session((MockHttpSession) other)).andReturn().getResponse();
+    assertThat(page.getContentAsString()).isEqualTo("bob@globex9 on 1");
+  }
+
+  @Test
+  void takesAnotherTenantsEqualIdForAnImpersonation() throws Exception {
+    var desk = new Browser("root@support10");
+    desk.send(get("/become?user=ann@acme10"));
+    logins.endAll("root@support10");
+    assertThat(desk.page()).isEqualTo("nobody");
+  }
+
+  @Test
+  void endsLoginsUnderAFormerNameByARandomUuidButListsNone() throws Exception {
+    var thief = new Browser("ann#1");
+    var own = new Browser("anna#1");
+    assertThat(own.page()).isEqualTo("anna#1 on 1");
+    own.send(get("/end"));
+    assertThat(List.of(own.page(), thief.page())).containsExactly("anna#1 on 1", "nobody");
+    logins.endAll(accountOf("annie#1"), "password-change");
+    assertThat(own.page()).isEqualTo("nobody");
+  }
+
+  @Test
+  void endsLoginsUnderAFormerNameThatTheSessionHad() throws Exception {
+    var thief = new Browser("kim11");
+    var laptop = new Browser("kim11");
+    laptop.send(get("/become?user=kimberly11"));
+    assertThat(laptop.send(get("/end?confirmed=1"))).isEqualTo("1");
+    assertThat(List.of(laptop.page(), thief.page())).containsExactly("kimberly11 on 1", "nobody");
+  }
+
+  @Test
+  void listsADeviceWhoseSecretThePreviousReleaseHasReplaced() throws Exception {
+    new Browser("lee12");
+    var key = "shop:login:" + logins.devicesOf("lee12").get(0).id();
+    server.send("SESSION.RENAME", key, "shop:login:d" + "0".repeat(31), "lee12");
+    // The stand-in takes every key that it has not ended for an existing one.
+    var withoutUnknownKeys = new Records(
+        (command, words) -> command.equals("EXISTS") ? 0L : server.send(command, words), properties);
+    assertThat(withoutUnknownKeys.list(new Identity("lee12", null), null).devices()).hasSize(1);
   }
 
   @Test
@@ -167,31 +238,34 @@ class DefaultsTest {
   }
 
   @Test
-  void countsNoHalfOfALoginForTheLimit() throws Exception {
+  void listsNoDeviceThatWasDeletedByItsIdAndEvictsThoseFirst() throws Exception {
+    var deleted = List.of(new Browser("jo8"), new Browser("jo8"), new Browser("jo8"));
+    server.send("SESSION.DELUSER", "8", "PREFIX", "shop:");
     var oldest = new Browser("jo8");
-    for (var name : List.of("joe8", "joe8")) new Browser(name);
-    logins.endAll("joe8");
-    new Browser("jo8");
-    assertThat(oldest.page()).isEqualTo("jo8 on 2");
+    assertThat(oldest.page()).isEqualTo("jo8 on 1");
+    assertThat(deleted.get(2).page()).isEqualTo("nobody");
+    for (int count = 0; count < 2; count++) new Browser("jo8");
+    assertThat(oldest.page()).isEqualTo("jo8 on 3");
   }
 
   @Test
   void keepsApartOtherClassesAndUnsetIds() throws Exception {
-    for (var name : List.of("cy3", "clerk3", "dee0", "eve0")) {
-      assertThat(new Browser(name).page()).isEqualTo(name + " on 1");
-    }
+    var browsers = List.of(new Browser("clerk#3"), new Browser("dee0"), new Browser("di3"));
+    logins.endAll(accountOf("cy#3"), "password-change");
+    server.send("SESSION.DELUSER", "0", "PREFIX", "shop:");
     assertThat(logins.endAll("3")).isZero();
+    for (var browser : browsers) assertThat(browser.page()).endsWith(" on 1");
   }
 
   @Test
   void takesANewNameOfTheSameAccountForNoImpersonation() throws Exception {
-    var thief = new Browser("fay4");
-    var laptop = new Browser("fay4");
-    laptop.send(get("/become?user=faye4"));
-    assertThat(logins.devicesOf("faye4")).map(Device::kind).containsExactly(Device.Kind.DEVICE);
+    var thief = new Browser("fay#4");
+    var laptop = new Browser("fay#4");
+    laptop.send(get("/become").param("user", "faye#4"));
+    assertThat(logins.devicesOf("faye#4")).map(Device::kind).containsExactly(Device.Kind.DEVICE);
     laptop.send(get("/end"));
-    assertThat(List.of(laptop.page(), thief.page())).containsExactly("faye4 on 1", "nobody");
-    laptop.send(get("/become?user=fae4&deleted=1"));
+    assertThat(List.of(laptop.page(), thief.page())).containsExactly("faye#4 on 1", "nobody");
+    laptop.send(get("/become?deleted=1").param("user", "fae#4"));
     assertThat(laptop.page()).isEqualTo("nobody");
   }
 
