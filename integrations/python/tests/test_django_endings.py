@@ -9,6 +9,7 @@ from asgiref.sync import sync_to_async
 from channels.auth import AuthMiddlewareStack
 from django.contrib import auth
 from django.contrib.auth.models import User
+from django.contrib.sessions.backends import db
 
 from holdfast_logins import ServerError
 from holdfast_logins import django as logins
@@ -76,6 +77,17 @@ class FlushTest(Case):
             session.update(data)
             session.save()
         self.assertEqual([call.args[0][0].ttl_ms for call in check.call_args_list], [61_200, 1_233_792_000])
+
+    def test_a_flush_outside_a_request_is_final_for_a_running_request(self):
+        client = logged_in(self.ann)
+        data, in_job = dict(client.session.items()), client.session
+        self.assertIn(auth.SESSION_KEY, in_job)
+        key = in_job.session_key
+        in_job.flush()
+        late = db.SessionStore(key)
+        late._session_cache = data
+        late.save(must_create=True)
+        self.assertEqual(name_of(client), "")
 
 
 class AbandonedImpersonationTest(Case):

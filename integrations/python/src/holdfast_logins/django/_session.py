@@ -160,7 +160,9 @@ class CheckedSession(SessionBase):
             if context.is_request:
                 context.logouts.append(self._end_suspended_login)
             else:
-                self.login = get_logins().restart_expiry(self.login, SUSPENSION_S)
+                # Nothing tells when the caller has finished, so only this object keeps a secret that soon expires.
+                with suppress(NotLoggedInError):
+                    self.login = get_logins().restart_expiry(get_logins().renew(self.login), SUSPENSION_S)
         self._flush_data()
 
     async def aflush(self) -> None:
