@@ -42,6 +42,14 @@ class ReplicaRouter:
         return "default"
 
 
+class ReadOnlyRouter:
+    """Like django-replicated's in a GET request."""
+
+    def db_for_write(self, model, **hints):
+        if model is User:
+            raise RuntimeError("This request may only read.")
+
+
 class ShardRouter:
     def db_for_write(self, model, instance=None, **hints):
         return {"ann": "default", "bob": "login"}[instance.username] if model is User and instance else None
@@ -146,6 +154,19 @@ class TenantTest(Case):
         self.assertEqual(self.queries_for_users(logged_in(replicated), "archive"), 1)
         call_command("holdfast_transition", days=1, stdout=(output := StringIO()))
         self.assertIn("Created 2 ", output.getvalue())
+
+    def test_a_request_that_may_only_read_keeps_the_logins_of_the_default_database(self):
+        anns = logged_in(self.ann)
+        with self.settings(DATABASE_ROUTERS=[ReadOnlyRouter()]):
+            self.assertEqual(name_of(anns), "ann")
+
+    @with_using
+    def test_a_failing_router_neither_admits_nor_ends_the_login_of_a_tenant(self):
+        tenant.set("login")
+        bobs = logged_in(self.bob)
+        with self.settings(DATABASE_ROUTERS=[ReadOnlyRouter()]), self.assertLogs("django.request"):
+            self.assertRaises(RuntimeError, name_of, bobs)
+        self.assertEqual(name_of(bobs), "bob")
 
     def test_a_function_for_ids_keeps_the_plain_keys(self):
         with self.settings(HOLDFAST_LOGINS={**OPTIONS, "USER": lambda user: user.username}):

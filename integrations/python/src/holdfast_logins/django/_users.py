@@ -77,17 +77,26 @@ def _evident_user(data: SessionData) -> User | None:
     return None
 
 
-def _loaded_user(data: SessionData) -> User | None:
+def _loaded_user(data: SessionData, login_place: str = "") -> User | None:
     """The session's user according to its backend, or None if that finds no account."""
     account = load_account(data)
-    return None if account is None else User(user_id(data[auth.SESSION_KEY]), _place_of(account))
+    if account is None:
+        return None
+    key = user_id(data[auth.SESSION_KEY])
+    try:
+        return User(key, _place_of(account))
+    except Exception:
+        if login_place:
+            raise
+        # A router for replicas, such as django-replicated's, refuses to name a database for writes in a GET request.
+        return User(key)
 
 
 def is_stored_elsewhere(user: User, data: SessionData) -> bool:
     """Whether Django would now load the session's account from another place than that of `user`."""
     if get_logins().has_user_function or not (user.place or has_several_places()):
         return False
-    return _evident_user(data) != user and _loaded_user(data) not in (None, user)
+    return _evident_user(data) != user and _loaded_user(data, user.place) not in (None, user)
 
 
 class SessionUsers:
