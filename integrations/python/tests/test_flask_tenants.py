@@ -116,6 +116,12 @@ class TenantTest(TestCase):
         self.enter = enter
         self.assertEqual(self.visit(client, "north"), "1")
 
+    def test_a_remembered_login_survives_a_view_that_chooses_the_tenant_itself(self):
+        self.build(self.by_tenant)
+        client = self.logged_in("north")
+        client.delete_cookie("session")
+        self.assertEqual(self.visit(client, None, lambda: self.enter("north")), "1")
+
     def test_an_extension_that_chooses_the_engines(self):
         class Choosing(SQLAlchemy):
             @property
@@ -176,6 +182,20 @@ class TenantTest(TestCase):
     def test_the_user_function_keeps_the_keys(self):
         self.build(self.by_tenant, HOLDFAST_USER=lambda user: user.id)
         self.assert_keys_kept()
+
+    def test_another_engine_for_the_configured_url_keeps_the_keys(self):
+        self.build(lambda _: own)
+        own = sa.create_engine(self.url("main"), poolclass=sa.NullPool)
+        with self.app.app_context():
+            # Flask-SQLAlchemy completes a URL, as with MySQL's charset.
+            self.db.engine.url = own.url.update_query_dict({"charset": "utf8mb4"})
+        self.assert_keys_kept()
+
+    def test_a_replica_for_whole_requests_is_refused_with_the_remedy(self):
+        self.build(self.by_tenant)
+        with self.assertLogs("holdfast_logins", "WARNING") as logs:
+            self.assertEqual(self.visit(self.logged_in(None), "north"), "")
+        self.assertRegex(logs.output[0], "replica.*HOLDFAST_USER")
 
     def test_an_unknown_database_is_refused_with_the_remedy(self):
         self.build(lambda _: g.get("tenant") and sa.create_engine(self.url(g.tenant), poolclass=sa.NullPool))

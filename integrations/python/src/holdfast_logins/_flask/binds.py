@@ -10,7 +10,10 @@ from .._errors import ConfigurationError
 from .._login import place_of
 
 DEFAULT_BIND = "default"
-REMEDY = 'Set HOLDFAST_USER to a function that returns a unique ID, such as `lambda user: f"{user.tenant}:{user.id}"`.'
+REMEDY = (
+    'Set HOLDFAST_USER to a function that returns a unique ID: `lambda user: f"{user.tenant}:{user.id}"` for tenants, '
+    "or `lambda user: user.get_id()` if all users are in one database."
+)
 
 
 def database() -> Any:
@@ -101,9 +104,14 @@ def _writer(mapper: Any, session: Any) -> Any:
         session._flushing = was_flushing
 
 
+def _address(engine: Any) -> Any:
+    # Flask-SQLAlchemy adds this option to MySQL's URLs.
+    return engine.url.difference_update_query(["charset"])
+
+
 def _bind_of(engine: Any, engines: dict[str | None, Any], home: str | None) -> str | None:
     keys = [key for key, one in engines.items() if key != home and one.pool is engine.pool]
-    is_at_home = home in engines and engine.url == engines[home].url
+    is_at_home = home in engines and _address(engine) == _address(engines[home])
     if keys:
         # A bind such as "primary" is only another name if it repeats the URL, without options of its own.
         is_plain_url = not isinstance(current_app.config["SQLALCHEMY_BINDS"].get(keys[0]), dict)

@@ -146,9 +146,9 @@ def _named_user(framework_id: object) -> User:
 
 
 def _before_view() -> None:
-    """Checks a login whose records only its account tells: a remembered one, or one without a secret."""
+    """Checks a session without a secret, whose record only its account tells."""
     state = request_state()
-    if state.is_noted and not state.is_checked and not state.login:
+    if state.is_noted and not state.is_checked and not state.login and state.session_before.get("_user_id"):
         _admit()
         # The view may still choose a tenant, in which the user_loader finds somebody else.
         state.is_checked = state.is_refused
@@ -180,7 +180,11 @@ def _admit(find: Callable[[object], User | None] = find_user) -> None:
             state.login = None
             refuse()
             with _anonymously():
-                logger.info("Refused a login of user %r: it was made in another tenant's database.", user.id)
+                logger.warning(
+                    "Refused a login of user %r: it was made in another database. If that is a replica and no "
+                    "tenant's, set HOLDFAST_USER to `lambda user: user.get_id()`.",
+                    user.id,
+                )
             return
         login = login or Login.without_secret(user)
         if not _check(login, session_user is not None):
