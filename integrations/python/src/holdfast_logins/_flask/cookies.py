@@ -46,9 +46,20 @@ def remembered_login() -> Login | None:
         return None
 
 
+def _sent_name(name: str) -> str:
+    """An application's response class may rename its cookies, as by adding the port."""
+    probe = current_app.response_class()
+    probe.set_cookie(name)
+    return probe.headers.get("Set-Cookie", name).partition("=")[0]
+
+
 def set_cookie(response: Response, login: Login | None, has_new_secret: bool) -> None:
     """Sets and deletes the package's cookie together with the "remember me" cookie, and with its attributes."""
-    name, opening = _cookie_name(), f"{remember_setting('NAME')}="
+    if "Set-Cookie" not in response.headers and not has_new_secret:
+        return
+    name = _cookie_name()
+    sent_name = _sent_name(name)
+    opening = f"{sent_name.replace(name, remember_setting('NAME'))}="
     headers = [header for header in response.headers.getlist("Set-Cookie") if header.startswith(opening)]
     if not headers and not (has_new_secret and remembered_id()):
         return
@@ -58,7 +69,7 @@ def set_cookie(response: Response, login: Login | None, has_new_secret: bool) ->
         if token and value is None:
             return
         attributes = [*(one for one in attributes if one != "HttpOnly"), "HttpOnly"]
-        response.headers.add("Set-Cookie", "; ".join([f"{name}={value if token else ''}", *attributes]))
+        response.headers.add("Set-Cookie", "; ".join([f"{sent_name}={value if token else ''}", *attributes]))
     elif value is not None:
         # The browser does not tell when its "remember me" cookie expires.
         options = {option: remember_setting(option.upper()) for option in ("domain", "secure", "samesite")}

@@ -8,6 +8,7 @@ from contextlib import AbstractContextManager, nullcontext
 from typing import Any
 
 from flask import current_app, has_request_context, request
+from flask_login import LoginManager
 
 from .._errors import ConfigurationError, LoginsError
 from .._login import User, user_id
@@ -29,6 +30,10 @@ def get_logins() -> Logins:
 def login_manager() -> Any:
     if not hasattr(current_app, "login_manager"):
         raise ConfigurationError("HoldfastLogins sees only Flask-Login's logins, but the app has no LoginManager.")
+    if not isinstance(current_app.login_manager, LoginManager):
+        raise ConfigurationError(
+            "HoldfastLogins cannot see the logins of this app's own copy of Flask-Login. Use the package flask-login."
+        )
     return current_app.login_manager
 
 
