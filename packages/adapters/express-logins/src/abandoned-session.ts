@@ -2,8 +2,8 @@
  * Empties the session of an impersonation that ends without a return. The application may keep the administrator's ID there, and its way
  * back would then look like a fresh login, even after the administrator's deletion.
  */
-import type { SessionData } from 'express-session';
 import type { LoginsOptions } from './options.ts';
+import { userFieldsOf } from './session-state.ts';
 
 /** The fields of a session as JSON. */
 export type Snapshot = ReadonlyMap<string, string | undefined>;
@@ -22,11 +22,8 @@ export function emptyAfterLogout(session: Record<string, unknown>, before: Snaps
 }
 
 /** Also keeps the fields that the request has changed, and those that name the new user. */
-export function emptyAfterLogin(session: Record<string, unknown>, before: Snapshot, { user }: LoginsOptions): void {
-  const read = new Set<unknown>();
-  user(
-    new Proxy(session, { get: (_, name) => read.add(name) && Reflect.get(session, name) }) as unknown as SessionData,
-  );
+export function emptyAfterLogin(session: Record<string, unknown>, before: Snapshot, options: LoginsOptions): void {
+  const read = userFieldsOf(session, options);
   for (const [name, json] of before) {
     if (!read.has(name) && JSON.stringify(session[name]) === json) delete session[name];
   }

@@ -1,7 +1,8 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { LoginsOptions } from './options.ts';
 import type { CheckKind, Login, Records } from './records.ts';
 import { SentAddresses } from './sent-addresses.ts';
-import { type Data, fieldOf, logRefusal, type State, stateOf, userOf } from './session-state.ts';
+import { type Data, fieldOf, logRefusal, type State, stateOf, userFieldsOf, userOf } from './session-state.ts';
 
 /** What a guard must know about a request that is passing its middleware. */
 export interface RunningRequest {
@@ -43,6 +44,16 @@ export class Guard {
     logRefusal(ended, this.options);
     if (kind !== 'look') await this.records.endAfter(state.chain, ended);
     return false;
+  }
+
+  /**
+   * Applications can share a store, and keep their users in the same field. Each then finds the others' logins, which are none from before
+   * the package. Its middleware still refuses them.
+   */
+  hasRecordedInsteadOf(other: Guard, data: Data): boolean {
+    const user = this.#stored(data)?.chain.at(-1)?.user;
+    if (user === undefined || other.#stored(data) !== undefined || userOf(data, other.options) !== user) return false;
+    return isDeepStrictEqual(userFieldsOf(data, this.options), userFieldsOf(data, other.options));
   }
 
   /** Ends the logins of a destroyed session, except those that a running request has taken over, and will settle. */

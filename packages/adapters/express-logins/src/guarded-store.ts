@@ -32,11 +32,13 @@ export function fixedTtlOf(store: SessionStore): number | undefined {
 
 /**
  * Whether express-session is loading the session of a request's cookie. Other readers, such as an administrator's page, must not count
- * as the device's use. The store is told nothing but the callback, whose string constant survives minifiers. If a version is not
+ * as the device's use. The store is told nothing but the callback, whose string constants survive minifiers. If a version is not
  * recognized, its sessions are still checked, and a page costs a second command.
  */
 function isForCookie(done: Done<never> | undefined): boolean {
-  return done !== undefined && String(done).includes('ENOENT');
+  // An application's own callback may test for ENOENT too, but lacks the format of express-session's debug message.
+  const source = String(done);
+  return source.includes('ENOENT') && source.includes('error %j');
 }
 
 /**
@@ -68,6 +70,7 @@ function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
     const data = await read(id);
     if (!data) return data;
     for (const guard of guards) {
+      if (guards.some((other) => other.hasRecordedInsteadOf(guard, data))) continue;
       if (await guard.admits(id, data, isUse ? kind : 'look')) continue;
       // Another reader may have the session of an application without the package, or of a login that is not recorded yet.
       if (!isUse) return null;

@@ -28,6 +28,13 @@ export function userOf(session: object | undefined, { user }: LoginsOptions): st
   return id === undefined || id === null || id === false || id === '' ? undefined : userIdOf(id);
 }
 
+/** The fields of a session that the option `user` reads. */
+export function userFieldsOf(session: object, { user }: LoginsOptions): Set<unknown> {
+  const read = new Set<unknown>();
+  user(new Proxy(session, { get: (_, name) => read.add(name) && Reflect.get(session, name) }) as SessionData);
+  return read;
+}
+
 /** A user whom the stored state does not name has a login from before the package. */
 export function stateOf(stored: unknown, user: string): State {
   const state = stored as State | undefined;

@@ -55,8 +55,25 @@ describe("expressLogins and the sessions' store", () => {
     const [id = ''] = Object.keys(Reflect.get(store, 'sessions'));
     const data = await promisify(store.get)(id);
     assert.ok(data);
-    await promisify(store.set).call(store, id, Object.assign(data, { staffId: 'bob' }));
-    assert.equal(await promisify(store.get)(id), null);
+    for (const staffId of ['bob', 'ann']) {
+      await promisify(store.set).call(store, id, Object.assign(data, { staffId }));
+      assert.equal(await promisify(store.get)(id), null);
+    }
+  });
+
+  it('lets two applications share a store and the field of their users, but not their logins', async () => {
+    const { options } = watchedClient();
+    const [shop, blog] = [expressLogins(options), expressLogins({ ...options, prefix: 'blog:' })];
+    let logins = shop;
+    const browser = (await serve(sessions(), (req, res, next) => logins(req, res, next)))();
+    await browser('login/ann');
+    assert.equal(await browser('user'), 'ann');
+    logins = blog;
+    assert.equal(await browser('user'), null);
+    await browser('login/ann');
+    await blog.endAll('ann');
+    const [id = ''] = Object.keys(Reflect.get(memory.store, 'sessions'));
+    assert.equal(await promisify(memory.store.get)(id), null);
   });
 
   it("ends the other guards' logins with a session that one guard refuses", async () => {
@@ -141,6 +158,18 @@ describe("expressLogins and the sessions' store", () => {
       assert.equal(await browser('user'), 'ann');
     });
   }
+
+  it("gives a failed check's error to an application's own reader that knows ENOENT", async () => {
+    let isDown = false;
+    const browser = (await serve(sessions(), expressLogins(watchedClient(() => isDown && 'TRYAGAIN later').options)))();
+    await browser('login/ann');
+    isDown = true;
+    const [id = ''] = Object.keys(Reflect.get(memory.store, 'sessions'));
+    const read = new Promise((resolve, reject) => {
+      memory.store.get(id, (error, data) => (error && error.code !== 'ENOENT' ? reject(error) : resolve(data)));
+    });
+    await assert.rejects(read, /TRYAGAIN/);
+  });
 
   it('names the upgrade if a proxy rejects a command', async () => {
     const logins = expressLogins(watchedClient(() => 'ERR syntax error').options);
