@@ -1,7 +1,7 @@
 /** Finds the reasons why a user may still be logged in after a deletion by user. */
 import { Selection } from '@holdfast/client/internal';
 import { isRequestError, type ListFilter, type ListItem, locate, loginKeyOf } from '@holdfast/protocol';
-import { BetterAuthKeys } from './better-auth-keys.ts';
+import { betterAuthPrefixes, betterAuthWarnings, isBetterAuthKey } from './better-auth-keys.ts';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 import { definedOf } from './parse.ts';
@@ -10,6 +10,8 @@ import { SessionGroups } from './policies/session-groups.ts';
 /** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
 const EXAMINED_MAX = 10_000;
 const SPELLINGS_NAMED_MAX = 5;
+const AGAIN =
+  'this user has a session again, which was created or got its user during the deletion. Run this command again';
 const call = { timeoutMs: ADVICE_TIMEOUT_MS };
 
 interface UserDeletion {
@@ -51,13 +53,15 @@ export async function missedSessions(
   let needsAttention = false;
   try {
     const { items, isComplete } = await examine(client, deletion);
-    const betterAuth = new BetterAuthKeys(client, [...before, ...items]);
-    warnings.push(...(await betterAuth.survivorWarnings(deletion, filter)));
+    const prefixes = betterAuthPrefixes(items);
+    for (const prefix of prefixes) warnings.push(...(await betterAuthWarnings(client, prefix, deletion.user, items)));
+    // A session that got its user after the deletion has escaped the search above, so this must come last.
+    if (prefixes.length > 0 && (await new Selection(client, filter, deletion.db).count(call)) > 0) warnings.push(AGAIN);
     needsAttention = warnings.length > 0;
     warnings.push(...(await otherSpellings(client, deletion, items)));
     // Once a survivor is known, the warning that there could be one adds nothing.
     const others = {
-      items: items.filter((item) => !betterAuth.explains(item)),
+      items: items.filter((item) => !prefixes.some((prefix) => isBetterAuthKey(item, prefix))),
       isComplete: isComplete || needsAttention,
     };
     warnings.push(...(await userlessWarnings(client, deletion, others, before)));

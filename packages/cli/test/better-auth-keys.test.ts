@@ -24,9 +24,10 @@ describe('a deletion by user beside the keys of Better Auth', function () {
   after(() => client.close());
   beforeEach(() => redis.flushall());
 
-  /** Stores a session without a user, and no list. */
+  /** Stores a session without a user, and its user's list. */
   async function storeOlder(prefix: string, user: string, token = newToken()): Promise<string> {
     await client.store(prefix + token, sessionOf(token, user));
+    await client.store(`${prefix}active-sessions-${user}`, JSON.stringify([{ token, expiresAt: 1 }]));
     return token;
   }
 
@@ -58,6 +59,7 @@ describe('a deletion by user beside the keys of Better Auth', function () {
   it('finds a session that was stored over Redis, in another database', async () => {
     const token = newToken();
     await second.set(`better-auth:${token}`, sessionOf(token, '42'));
+    await second.set('better-auth:active-sessions-42', '[]');
     const { exitCode, stderr } = await run('delete --user 42');
     assert.equal(exitCode, 10);
     assert.match(stderr, /delete --db 2 --prefix "better-auth:"/);
@@ -75,7 +77,6 @@ describe('a deletion by user beside the keys of Better Auth', function () {
 
   it("finds a session that only the user's list reveals, also with a scoped token", async () => {
     const token = await storeOlder('auth:', '42', 'a token of another form');
-    await client.store('auth:active-sessions-42', JSON.stringify([{ token, expiresAt: 1 }]));
     const file = join(directory, 'token');
     const secret = (await run('token create shop --role app --prefix auth:')).stdout.trim();
     writeFileSync(file, secret, { mode: 0o600 });
