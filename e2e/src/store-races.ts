@@ -9,14 +9,16 @@ const SAVING_PAGES = 4;
 
 export type Serve = (path: '/' | '/login' | '/logout', init: RequestInit) => Promise<Response>;
 
+function cookieIn({ headers }: Response): string {
+  const pairs = headers.getSetCookie().map((one) => one.split(';')[0]?.split(/=(.*)/, 2) ?? []);
+  return Array.from(new Map(pairs as [string, string][]), (pair) => pair.join('=')).join('; ');
+}
+
 export async function raceLogins(serve: Serve, nodes: string): Promise<void> {
   const send = (path: Parameters<Serve>[0], cookie = '') => serve(path, { headers: { cookie }, redirect: 'manual' });
   const page = async (cookie: string): Promise<string> => (await send('/', cookie)).text();
   async function logIn(): Promise<string> {
-    const pairs = (await send('/login')).headers
-      .getSetCookie()
-      .map((one) => one.split(';')[0]?.split(/=(.*)/, 2) ?? []);
-    const cookie = Array.from(new Map(pairs as [string, string][]), (pair) => pair.join('=')).join('; ');
+    const cookie = cookieIn(await send('/login'));
     assert.match(await page(cookie), /ann\D+1/, 'a login failed');
     return cookie;
   }
@@ -32,6 +34,12 @@ export async function raceLogins(serve: Serve, nodes: string): Promise<void> {
     await Promise.all(savers);
     for (const cookie of cookies) assert.match(await page(cookie), /guest/, 'a running request undid a logout');
   }
+
+  const guest = cookieIn(await send('/'));
+  const renewed = cookieIn(await send('/login', guest));
+  assert.match(await page(guest), /guest/, 'the cookie from before a login is logged in too');
+  assert.match(await page(renewed), /ann/, "a guest's login failed");
+  await send('/logout', renewed);
 
   for (let round = 0; round < ROUNDS; round += 1) {
     const cookie = await logIn();

@@ -8,7 +8,7 @@ import {
   ttlMsOption,
   type UserName,
 } from '@holdfast/session-store';
-import type { MiddlewareHandler } from 'hono';
+import type { Context, MiddlewareHandler } from 'hono';
 import { RequestStorage } from './request-storage.ts';
 
 export interface HoldfastSessionsOptions extends SessionStoreOptions {
@@ -66,13 +66,22 @@ export class HoldfastSessions {
       context.set('sessionStorage', storage);
       await next();
       const session = context.get('session' as never) as HonoSession | undefined;
-      // A session that is deleted unread only loses its cookie. Reading it reveals the ID, which the cookie has encrypted.
-      if (storage.isUnused && session !== undefined && isDeleted(session)) {
-        await session.get();
-        storage.deleteRead();
-      }
+      // A session that is deleted unread only loses its cookie.
+      if (storage.isUnused && session !== undefined && isDeleted(session)) await this.regenerate(context);
       await storage.settle();
     };
+  }
+
+  /**
+   * Destroys the request's session, so that the next `update` begins an empty one with a new ID. Call it at each login, or whoever knows
+   * the earlier cookie is logged in too.
+   * @throws {RequestError}
+   */
+  async regenerate(context: Context): Promise<void> {
+    const { session, sessionStorage } = context.var as { session: HonoSession; sessionStorage: RequestStorage };
+    // Only a read reveals the ID, which the cookie has encrypted.
+    await session.get();
+    sessionStorage.deleteRead();
   }
 
   /** Destroys a user's sessions in this store (see the `user` option) and returns their number. */

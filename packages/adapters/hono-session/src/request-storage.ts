@@ -43,8 +43,12 @@ export class RequestStorage {
     this.#write(sessionId, this.#store.destroy(sessionId));
   }
 
+  /** Deletes the sessions that were read. Later reads miss them, so @hono/session chooses a new ID. */
   deleteRead(): void {
-    for (const sessionId of this.#reads.keys()) this.delete(sessionId);
+    for (const sessionId of this.#reads.keys()) {
+      this.delete(sessionId);
+      this.#reads.set(sessionId, Promise.resolve(undefined));
+    }
   }
 
   /**
