@@ -73,10 +73,13 @@ trait AccountChanges
         if (session()->has($this->guard->getName()) && !$this->basic->isRepeated()) {
             $saves = array_merge(...array_map(fn (self $guard) => array_splice($guard->changed, 0), $this->alike()));
             $own = array_filter($saves, fn (User $user) => $user->is($this->owner()));
-            $this->changed = array_values(array_diff_key($saves, $own));
+            [$rest, $isChange] = [array_values(array_diff_key($saves, $own)), count($own) > 1];
+            // If this login has ended, `settle` must still follow the change.
+            $this->changed = $isChange ? $saves : $rest;
             $this->confirm();
-            $this->renewAndEndOthers(count($own) > 1 ? Reason::PASSWORD_CHANGE : Reason::OTHER_DEVICE)
+            $this->renewAndEndOthers($isChange ? Reason::PASSWORD_CHANGE : Reason::OTHER_DEVICE)
                 ?? abort(401, 'This login has ended.');
+            $this->changed = $rest;
         }
     }
 }

@@ -28,12 +28,12 @@ final class Databases
     }
 
     /**
-     * @param ?string $name the connection that the users' model or provider declares
+     * @param ?string $name the connection that the users' model or provider declares, as in `mysql::write`
      * @return list<string> where the settings put these users
      */
     public function homeOf(?string $name): array
     {
-        return self::locate($this->configured[$name ?? $this->central] ?? []);
+        return self::locate($this->configured[Str::before($name ?: $this->central, '::')] ?? []);
     }
 
     /** @return list<string> where this connection writes now */

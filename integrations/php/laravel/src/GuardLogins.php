@@ -18,6 +18,7 @@ use Illuminate\Http\Request;
 final class GuardLogins extends SessionLogins
 {
     use AccountChanges;
+    use RevokedCookies;
 
     /** @internal */
     public const REQUIREMENTS = 'holdfast-requirements';
@@ -93,7 +94,9 @@ final class GuardLogins extends SessionLogins
         if ($claimed !== null && ($claimed->id === $this->id || $this->records->hasUserFunction())) {
             $this->admitSession(session($this->field), $claimed->earlierLogin());
         } elseif ($this->id !== null && !$this->records->hasUserFunction()) {
-            $this->admitSession(null, new Login($this->id, place: $this->users->currentPlace()));
+            // Later middleware may yet define the users' connection, and `verify` then checks again.
+            $place = rescue($this->users->currentPlace(...), '', report: false);
+            $this->admitSession(null, new Login($this->id, place: $place));
         }
         if ($this->guard->hasUser()) {
             $this->verify($this->guard->getUser());
@@ -113,8 +116,8 @@ final class GuardLogins extends SessionLogins
     /** @internal Makes the records match the session, at the end of the request. */
     public function settle(): void
     {
-        if ($this->isUnnamed && $this->chain === [] && !$this->hasFailed) {
-            // A streamed response could otherwise load a user whom nothing has checked.
+        // An unread "remember me" cookie stays so, because Laravel would replace the CSRF token that the response has.
+        if ($this->isUnnamed && $this->id !== null && $this->chain === [] && !$this->hasFailed) {
             $this->guard->user();
         }
         if ($this->hasFailed) {
@@ -128,6 +131,7 @@ final class GuardLogins extends SessionLogins
             $this->cookies->withdraw();
         }
         $this->followDeletions();
+        $this->followLogouts();
     }
 
     /** @internal Ends a login that has left the session without a logout, as by `session()->invalidate()`. */
@@ -159,6 +163,9 @@ final class GuardLogins extends SessionLogins
     /** @internal */
     public function handle(object $event): void
     {
+        if ($event instanceof Events\Authenticated || $event instanceof Events\Login) {
+            $this->rememberToken = self::rememberTokenOf($event->user);
+        }
         match ($event::class) {
             Events\Attempting::class => $this->basic->noteAttempt($event->credentials),
             Events\Validated::class => $this->validated = $event->user->getAuthIdentifier(),
@@ -285,11 +292,14 @@ final class GuardLogins extends SessionLogins
         // The "remember me" cookie fires this event too, and viaRemember() stays true for a later login.
         if ($this->guard->viaRemember() && $this->guard->getUser() === $event->user && !$this->hasRecalled) {
             [$this->hasRecalled, $this->isUnnamed, $this->id] = [true, false, $this->textOf($id)];
-            $user = $this->userOf($event->user);
+            [$user, $csrfToken] = [$this->userOf($event->user), session()->token()];
             if ($this->admitRemembered($user, $this->cookies->ofPackage, $this->sessionSeconds())) {
                 $this->password->reset();
                 $this->password->watch($event->user);
                 $this->save(false);
+            } else {
+                // The token was a guest's, and a form that has already been rendered has it.
+                session()->put('_token', $csrfToken);
             }
         } elseif ($this->basic->isAttempted && !$event->remember && $this->chain === []) {
             $this->basic->store();
@@ -326,19 +336,6 @@ final class GuardLogins extends SessionLogins
         [$this->saved, $this->id, $this->isUnnamed] = [[], null, false];
         session()->forget([$this->field, self::PASSWORD_CONFIRMED]);
         $this->cookies->forgetSecret();
-    }
-
-    /** `Auth::logout()` replaces the token of all the user's "remember me" cookies, in every guard. */
-    private function loggedOutRemembered(?Authenticatable $account): void
-    {
-        $this->loggedOut();
-        if ($account !== null && rescue($account->getRememberToken(...), report: false)) {
-            $ttl = max($this->sessionSeconds(), $this->coveredTtl);
-            foreach ($this->alike() as $guard) {
-                // The logout itself has succeeded, so a failure is only reported.
-                rescue(fn () => $guard->records->shorten($this->identify($account), $ttl, now()->getTimestamp()));
-            }
-        }
     }
 
     private function remember(): void

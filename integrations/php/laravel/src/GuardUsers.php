@@ -16,6 +16,7 @@ use Illuminate\Database\Connection;
 use Illuminate\Database\Eloquent\Model;
 use Illuminate\Support\Facades\DB;
 use ReflectionClass;
+use ReflectionMethod;
 
 /** @internal Who one guard's users are: their IDs, and the database that has them. */
 final class GuardUsers
@@ -135,12 +136,18 @@ final class GuardUsers
     /** @return list<string> */
     private function homeOf(?Model $model): array
     {
-        // An instance's connection can be a tenant's, so only the class's own declaration counts.
-        $name = $model === null
-            ? $this->setting('connection')
-            : (new ReflectionClass($model))->getDefaultProperties()['connection'];
+        return $this->databases->homeOf($model === null ? $this->setting('connection') : self::declaredBy($model));
+    }
 
-        return $this->databases->homeOf(is_string($name) ? $name : null);
+    /** The connection in the class's property or attribute. A constructor or another getter can select a tenant's. */
+    private static function declaredBy(Model $model): ?string
+    {
+        $blank = (new ReflectionClass($model))->newInstanceWithoutConstructor();
+        if (method_exists($blank, 'initializeModelAttributes')) {
+            $blank->initializeModelAttributes();
+        }
+
+        return (new ReflectionMethod(Model::class, 'getConnectionName'))->invoke($blank);
     }
 
     private function setting(string $name): mixed

@@ -167,7 +167,7 @@ final class Guards
         }
         if ($this->request !== null && $isProtected) {
             $this->guard($event->guard)->handle($event);
-        } elseif ($isProtected && $this->isRecalledWithoutSession($event)) {
+        } elseif ($isProtected && $this->isRecalledOutside($event)) {
             $this->anew($event->guard)->handle($event);
         } elseif ($isProtected && $event instanceof Authenticated) {
             $this->checkOutside($event);
@@ -214,10 +214,10 @@ final class Guards
         }
     }
 
-    /** A guard accepts its "remember me" cookie wherever cookies are decrypted, even on a route without a session. */
-    private function isRecalledWithoutSession(object $event): bool
+    /** A guard also accepts its "remember me" cookie on a route without a session, and in a streamed response. */
+    private function isRecalledOutside(object $event): bool
     {
-        return $event instanceof Login && !request()->hasSession()
+        return $event instanceof Login && ($this->hasServed || !request()->hasSession())
             && auth($event->guard)->viaRemember() && auth($event->guard)->getUser() === $event->user;
     }
 

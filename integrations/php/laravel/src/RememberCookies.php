@@ -11,7 +11,7 @@ use Illuminate\Support\Facades\Cookie;
 final class RememberCookies
 {
     /** The longest time for which browsers keep a cookie, which is also Laravel's default. */
-    private const MINUTES_MAX = 576_000;
+    public const MINUTES_MAX = 576_000;
 
     public function __construct(private readonly string $ofGuard, public readonly string $ofPackage)
     {

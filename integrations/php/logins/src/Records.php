@@ -104,19 +104,26 @@ final class Records
     }
 
     /**
-     * Makes the user's devices end with their sessions, after the framework has revoked their "remember me" cookies.
+     * Makes the user's remembered devices end with their sessions, after the framework has revoked their cookies.
      *
+     * @param int $rememberedFor the seconds of a "remember me" cookie. A record with a shorter TTL has only a session.
      * @param int $ttl the seconds for which the framework keeps an idle session
      * @param int $now in seconds since 1970
      */
-    public function shorten(User $user, int $ttl, int $now): void
+    public function shorten(User $user, ?Login $except, int $rememberedFor, int $ttl, int $now): void
     {
-        $ms = $ttl * self::TTL_FACTOR;
+        [$ms, $nowMs, $commands] = [$ttl * self::TTL_FACTOR, $now * 1000, []];
         $rows = $this->send('SESSION.LIST', $user->id, 'PREFIX', $this->keys($user->place) . 'd');
-        $command = fn (array $row) => $row[2] + $ms + self::ACCESS_DELAY_MS < $now * 1000
-            ? ['SESSION.END', $row[0], 'REASON', Reason::LOGOUT]
-            : ['PEXPIRE', $row[0], $ms, 'LT'];
-        $this->sendAll(array_map($command, $rows));
+        $remaining = $this->sendAll(array_map(fn (array $row) => ['PTTL', $row[0]], $rows));
+        foreach ($rows as $at => [$key, $created, $used]) {
+            $rememberedUntil = min($used + $rememberedFor * 1000, $created + ($this->lifetime ?? INF) * 1000);
+            $isRemembered = $nowMs + $remaining[$at] + self::ACCESS_DELAY_MS >= $rememberedUntil;
+            if ($isRemembered && ($except === null || $key !== $this->key($except))) {
+                $isIdle = $used + $ms + self::ACCESS_DELAY_MS < $nowMs;
+                $commands[] = $isIdle ? ['SESSION.END', $key, 'REASON', Reason::LOGOUT] : ['PEXPIRE', $key, $ms, 'LT'];
+            }
+        }
+        $this->sendAll($commands);
     }
 
     /** Moves the record to a new secret. Returns null if it is gone. */

@@ -158,6 +158,21 @@ class PasswordsTest extends ShopTestCase
         }
     }
 
+    public function testPasswordChangeBeforeLoggingOutOthersFromAnEndedLogin(): void
+    {
+        Route::get('/change/and/end/others', function () {
+            $own = collect(Logins::devices())->firstWhere('isCurrent')->id;
+            app(Holdfast\Laravel\Guards::class)->records('web')->endDevice(new Holdfast\Logins\User('1'), $own);
+            if (request('change')) Auth::user()->update(['password' => bcrypt('secret')]);
+            Auth::logoutOtherDevices('secret');
+        })->middleware('web');
+        foreach (['' => 'ann', '?change=1' => null] as $query => $user) {
+            $this->logIn('desk', 'laptop');
+            $this->visit('desk', "/change/and/end/others$query")->assertUnauthorized();
+            $this->assertSame([null, $user], $this->usersAt('desk', 'laptop'), $query);
+        }
+    }
+
     public function testRehashEndsNoDevice(): void
     {
         config(['auth.guards.admin.provider' => 'users']);

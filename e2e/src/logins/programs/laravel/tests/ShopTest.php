@@ -176,13 +176,57 @@ class ShopTest extends ShopTestCase
 
     public function testLogoutLeavesNoDeviceWhoseCookieItHasRevoked(): void
     {
-        foreach (['desk', 'phone'] as $browser) $this->visit($browser, '/login/ann?password=secret&remember=1');
-        $this->visit('desk', '/logout');
-        $this->assertSame(['ann'], $this->usersAt('phone'), 'its session still works');
+        foreach ([null, 30 * 86400] as $lifetime) {
+            config(['holdfast.lifetime' => $lifetime]);
+            $this->travelBack();
+            foreach (['desk', 'phone'] as $browser) $this->visit($browser, '/login/ann?password=secret&remember=1');
+            $this->visit('desk', '/logout');
+            $this->assertSame(['ann'], $this->usersAt('phone'), 'its session still works');
+            Logins::endAll(1);
+            $this->visit('phone', '/login/ann?password=secret&remember=1');
+            $this->travel(3)->hours();
+            $this->logIn('desk');
+            $this->visit('desk', '/logout');
+            $this->assertSame([], Logins::devicesOf(1));
+        }
+    }
+
+    public function testLogoutLeavesAnotherDevicesLongerSessionAlone(): void
+    {
+        $this->requireServer();
+        $this->visit('phone', '/login/ann?password=secret&days=3');
+        config(['session.lifetime' => 120]);
         $this->travel(3)->hours();
         $this->logIn('desk');
         $this->visit('desk', '/logout');
-        $this->assertSame([], Logins::devicesOf(1));
+        $this->assertCount(1, Logins::devicesOf(1));
+    }
+
+    public function testLogoutThatKeepsTheTokenLeavesRememberedDevicesAlone(): void
+    {
+        Route::get('/log/out/only/here', function () {
+            $token = ($user = Auth::user())->getRememberToken();
+            Auth::logout();
+            Auth::getProvider()->updateRememberToken($user, $token);
+        })->middleware('web');
+        $this->visit('phone', '/login/ann?password=secret&remember=1');
+        $this->travel(3)->hours();
+        $this->logIn('desk');
+        $this->visit('desk', '/log/out/only/here')->assertOk();
+        $this->assertSame([null, 'ann'], $this->usersAt('desk', 'phone'));
+    }
+
+    public function testRememberedLoginRightAfterALogoutOutlastsItsSession(): void
+    {
+        Route::get('/log/out/and/be/remembered', function () {
+            $user = Auth::user();
+            Auth::logout();
+            Auth::login($user, true);
+            $this->travel(3)->hours();
+        })->middleware('web');
+        $this->logIn('desk');
+        $this->visit('desk', '/log/out/and/be/remembered')->assertOk();
+        $this->assertSame(['ann'], $this->usersAt('desk'));
     }
 
     public function testLoginOverAnUnreadRememberedOneReplacesItsDevice(): void
@@ -201,6 +245,33 @@ class ShopTest extends ShopTestCase
         Logins::endAll(1);
         app('events')->listen(fn (Illuminate\Auth\Events\Login $event) => session(['cart' => 'of the user']));
         $this->visit('thief', '/')->assertJson(['user' => null, 'cart' => null]);
+    }
+
+    /** Sanctum's route for the CSRF cookie and Socialite's redirect never read the user. */
+    public function testRememberMeCookieSpoilsNoCsrfToken(): void
+    {
+        Route::get('/a/public/form', fn () => ['token' => csrf_token(), 'user' => request('layout') ? Auth::id() : null])->middleware('web');
+        // Newer versions of Laravel themselves replace the token when they read the cookie.
+        $queries = version_compare(app()->version(), '11', '<') ? ['', '?layout=1'] : [''];
+        foreach (Illuminate\Support\Arr::crossJoin([false, true], $queries) as [$isEnded, $query]) {
+            $this->jars = [];
+            $this->visit('desk', '/login/ann?password=secret&remember=1');
+            unset($this->jars['desk']['laravel_session']);
+            if ($isEnded) Logins::endAll(1);
+            $this->assertSame($this->visit('desk', "/a/public/form$query")['token'], session()->token(), "$isEnded$query");
+            $this->assertSame([$isEnded ? null : 'ann'], $this->usersAt('desk'));
+        }
+    }
+
+    public function testRememberedLoginInAStreamedResponse(): void
+    {
+        Route::get('/a/streamed/page', fn () => response()->stream(fn () => print Auth::id() ?? 'guest'))->middleware('web');
+        $this->visit('desk', '/login/ann?password=secret&remember=1');
+        foreach (['1', 'guest'] as $user) {
+            unset($this->jars['desk']['laravel_session']);
+            $this->assertSame($user, $this->visit('desk', '/a/streamed/page')->streamedContent());
+            Logins::endAll(1);
+        }
     }
 
     public function testSessionOfAHundredYears(): void

@@ -2,7 +2,13 @@
 require_once __DIR__ . '/ShopTestCase.php';
 
 use Holdfast\Laravel\{Databases, Logins};
+use Illuminate\Database\Eloquent\Attributes;
 use Illuminate\Support\Facades\DB;
+
+enum ConnectionName: string
+{
+    case Accounts = 'accounts';
+}
 
 /** The case `tenants` has whole applications. These connections are never opened. */
 class TenantsTest extends ShopTestCase
@@ -57,11 +63,40 @@ class TenantsTest extends ShopTestCase
 
     public function testModelThatDeclaresItsConnectionKeepsItsKeys(): void
     {
-        config(['database.connections.accounts' => self::SHOP, 'auth.providers.admins.model' => get_class(new class () extends User {
-            protected $connection = 'accounts';
-        })]);
+        config(['database.connections.accounts' => self::SHOP]);
         app()->instance(Databases::class, new Databases());
-        $this->assertSame('', Logins::guard('admin')->users->identify(1)->place);
+        $models = [
+            'name' => new class () extends User {
+                protected $connection = 'accounts';
+            },
+            'for writing' => new class () extends User {
+                protected $connection = 'sqlite::write';
+            },
+        ];
+        if (class_exists(Attributes\Connection::class)) {
+            $models['attribute'] = new #[Attributes\Connection('accounts')] class () extends User {};
+            $models['enum'] = new class () extends User {
+                protected $connection = ConnectionName::Accounts;
+            };
+        }
+        $placeOf = function (User $model) {
+            config(['auth.providers.admins.model' => $model::class]);
+            auth()->forgetGuards();
+            return Logins::guard('admin')->users->identify(1)->place;
+        };
+        $this->assertSame([], array_filter(array_map($placeOf, $models)));
+    }
+
+    public function testEarlierLoginIsRefusedIfItsConnectionIsOnlyDefinedLater(): void
+    {
+        $this->requireServer();
+        $this->logIn('desk');
+        session()->forget('holdfast_web');
+        session()->save();
+        config(['auth.providers.users.model' => get_class(new class () extends User {
+            protected $connection = 'defined-by-a-later-middleware';
+        })]);
+        $this->assertSame([null], $this->usersAt('desk'));
     }
 
     public function testTenantLibraryNeedsTheFunctionIfTheDatabaseIsUnknown(): void
