@@ -75,6 +75,8 @@ class TenantsTest < ActionDispatch::IntegrationTest
   include Browsers
   self.app = Shop
 
+  setup { Clerk.create!(id: 1, password: 'secret') }
+
   def with_constant(name, value = Module.new)
     Object.const_set(name, value)
     yield
@@ -85,6 +87,8 @@ class TenantsTest < ActionDispatch::IntegrationTest
   # Has what the gem asks of Apartment 4.
   def with_apartment(tenant, pinned: [], &)
     apartment = Module.new
+    apartment.define_singleton_method(:tenant_names) { [] }
+    apartment.define_singleton_method(:config) { Struct.new(:shard_key_prefix).new('apartment') }
     apartment.const_set(:Tenant, Struct.new(:current, :default_tenant).new(tenant, 'public'))
     apartment.define_singleton_method(:pinned_model?) { |model| pinned.include?(model) }
     with_constant(:Apartment, apartment, &)
@@ -115,6 +119,44 @@ class TenantsTest < ActionDispatch::IntegrationTest
     assert_nil tenant_of(User, :'a/b')
   end
 
+  test 'the order of the shards decides nothing, and a single database is no tenant' do
+    model = sharded_model('Ordered', north: 'north', south: 'south')
+    assert_equal(%w[north south], %i[north south].map { |shard| tenant_of(model, shard) })
+    assert_nil tenant_of(sharded_model('Single', north: 'main', south: 'main'), :north)
+  end
+
+  test "an application's own names are no tenant library" do
+    User.define_singleton_method(:tenanted?) { true }
+    with_constant(:Apartment, Class.new { const_set(:Tenant, Class.new) }) { assert_nil tenant_of(User) }
+  ensure
+    User.singleton_class.remove_method(:tenanted?)
+  end
+
+  test "the pools of Apartment's tenants are no shards" do
+    model = sharded_model('Pooled', default: 'main', 'apartment_north:writing': 'north')
+    shards = []
+    with_apartment('public') { Holdfast::Logins::Tenants.each(model) { shards << model.current_shard } }
+    assert_equal [:default], shards
+  end
+
+  test 'an account that the selected tenant lacks fails the login' do
+    with_apartment('north') do
+      assert_equal([500, 204], [2, 1].map { |id| post '/clerk', params: { id: } })
+      Holdfast::Logins.end_all_devices(1, scope: :clerk)
+    end
+  end
+
+  test 'ending the logins of an account in the wrong tenant fails' do
+    stranger = User.first.tap { User.delete_all }
+    end_all = Holdfast::Logins.method(:end_all_devices)
+    [['north', stranger], ['public', 1]].each do |tenant, user|
+      error = with_apartment(tenant) { assert_raises { end_all.call(user, scope: :user) } }
+      assert_match(/Select the tenant or shard/, error.message)
+    end
+    with_apartment('north') { assert_equal [0, 0], [end_all.call(1, scope: :user), end_all.call(stranger.delete)] }
+    with_apartment('public', pinned: [User]) { assert_equal 0, end_all.call(1, scope: :user) }
+  end
+
   test "a shard differs from Apartment's tenant of the same name" do
     model = sharded_model('Regional', default: 'main', eu: 'other')
     with_apartment('eu') { assert_equal %w[eu eu/eu], [tenant_of(model), tenant_of(model, :eu)] }
@@ -126,7 +168,7 @@ class TenantsTest < ActionDispatch::IntegrationTest
     with_apartment('north') { post '/clerk' }
     { 'south' => nil, 'public' => nil, 'north' => 1 }.each do |tenant, id|
       with_apartment(tenant) { post '/readings' }
-      assert_equal [id] * 3, response.parsed_body
+      assert_equal ([id] * 3) + ([!id.nil?] * 3), response.parsed_body
     end
     post '/reset'
     with_apartment('north') { Holdfast::Logins.end_all_devices(1, scope: :clerk) }

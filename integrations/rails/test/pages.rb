@@ -76,7 +76,11 @@ class PagesController < ApplicationController
   def admins_only = authenticate_admin!
   def way_back = render(json: session.keys.grep(/owner/))
   def support = User.first.update!(password: 'another')
-  def readings = render(json: [session[:clerk_id], session.fetch(:clerk_id, nil), session.dig(*%i[clerk_id])])
+
+  def readings
+    tests = %i[key? has_key? include?].map { |name| session.public_send(name, :clerk_id) }
+    render json: [session[:clerk_id], session.fetch(:clerk_id, nil), session.dig(*%i[clerk_id]), *tests]
+  end
 
   def leave
     sign_out(params[:scope].to_sym)

@@ -33,7 +33,10 @@ module Holdfast
     class << self
       # Logs a user out everywhere, and returns the number of records that it has ended. Takes the model or its ID.
       def end_all_devices(user, scope: nil, reason: 'application')
-        scopes_of(user, scope).sum { |one| one.records.end_all(one.id_of(user), reason) }
+        scopes = scopes_of(user, scope)
+        count = scopes.sum { |one| one.records.end_all(one.id_of(user), reason) }
+        scopes.first.verify_tenant_of_ending(user) if count.zero?
+        count
       end
 
       # Lists any user's devices, as for an administrator's page. Takes the model or its ID.

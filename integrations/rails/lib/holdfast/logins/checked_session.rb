@@ -36,7 +36,9 @@ module Holdfast
       # A hand-made login's ID would be somebody else's in another tenant, so there the session seems to lack it.
       def [](key) = super.then { |value| value unless hidden?(key) }
       def dig(key, *) = super.then { |value| value unless hidden?(key) }
-      def fetch(key, ...) = key?(key) && hidden?(key) ? {}.fetch(key.to_s, ...) : super
+      def fetch(key, ...) = key?(key) ? super : {}.fetch(key.to_s, ...)
+
+      %i[key? has_key? include?].each { |name| define_method(name) { |key| super(key) && !hidden?(key) } }
 
       private
 

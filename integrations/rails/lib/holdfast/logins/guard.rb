@@ -55,6 +55,7 @@ module Holdfast
           raise ConfigurationError, "Set session[:#{@scope.session_keys.first}] before calling start." unless account
 
           id = @scope.id_of(account)
+          @scope.verify_tenant(account)
           @remember_for[id] = remember_for if remember_for
           idle = [@state.idle, @remember_for[id].to_i].max
           @state.notice_reset if @login

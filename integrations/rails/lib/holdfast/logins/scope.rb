@@ -49,6 +49,22 @@ module Holdfast
         raise ConfigurationError, "config.holdfast_logins.#{Settings.missing_model(name)}" if Tenants.in_use?
       end
 
+      # Records belong to the selected tenant, so those of an account that it lacks would escape the account's endings.
+      def verify_tenant(account)
+        return if @config.user || !Tenants.model?(model) || !Tenants.several?(model)
+        return if model.unscoped.exists?(model.primary_key => name_of(account))
+
+        raise ConfigurationError, "The selected tenant has no #{name} #{name_of(account)}. Select the tenant or " \
+                                  "shard of this account first. If the tenants' IDs are unique, you can instead set " \
+                                  'config.holdfast_logins.user to a lambda that returns the ID.'
+      end
+
+      # The account may have been deleted. With only an ID, that is assumed once a tenant is selected.
+      def verify_tenant_of_ending(account)
+        is_exempt = account.respond_to?(:to_key) ? account.try(:destroyed?) : tenant_selected?
+        verify_tenant(account) unless is_exempt
+      end
+
       def each_tenant(&) = @config.user || !Tenants.model?(model) ? yield : Tenants.each(model, &)
 
       def limit_of(account)
@@ -86,6 +102,7 @@ module Holdfast
 
       private
 
+      def tenant_selected? = Tenants.model?(model) && Tenants.selected?(model)
       def name_of(account) = Login.user_id(@config.user ? @config.user.call(argument(account)) : account)
 
       # Unlike `session[key]`, this also sees the login of another tenant.

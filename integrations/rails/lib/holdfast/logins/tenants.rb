@@ -28,17 +28,22 @@ module Holdfast
         end
 
         def model?(model) = active_record? && model.is_a?(Class) && model < ActiveRecord::Base
-        def apartment? = !defined?(::Apartment::Tenant).nil?
+        def apartment? = !defined?(::Apartment::Tenant).nil? && ::Apartment.respond_to?(:tenant_names)
         def unsupported = UNSUPPORTED.find { |name| Object.const_defined?(name) }
 
         # Whether the application has tenants, as far as that shows without a model.
-        def in_use?
-          shards = active_record? ? ActiveRecord::Base.connected_to_stack.filter_map { |entry| entry[:shard] } : []
-          apartment? || shards.any? { |shard| shard != :default }
-        end
+        def in_use? = apartment? || selected_shards.any? { |shard| shard != :default }
+
+        # Whether the model's accounts are stored in more than one tenant.
+        def several?(model) = tenanted?(model) || sharded?(model) || (apartment? && !shared_by_apartment?(model))
+
+        # Whether the application has selected a tenant, instead of getting the default one.
+        def selected?(model) = selected_shards.any? || (apartment? && !apartment_of(model).nil?)
 
         private
 
+        def tenanted?(model) = !defined?(ActiveRecord::Tenanted).nil? && model.try(:tenanted?)
+        def selected_shards = active_record? ? ActiveRecord::Base.connected_to_stack.pluck(:shard).compact : []
         def active_record? = !defined?(ActiveRecord::Base).nil?
         def handler = ActiveRecord::Base.default_connection_handler
         def writing = ActiveRecord::Base.default_role
@@ -47,13 +52,24 @@ module Holdfast
           part.to_s.encode('UTF-8').gsub(/[^A-Za-z0-9_.-]/) { |one| one.bytes.map { format('%%%02X', _1) }.join }
         end
 
-        # A model is shared if it has no connection to the shard, or one that leads to its default database.
+        # A model is shared if it has no connection to the shard, or one that leads to the database of `:default`.
+        # Rails' `default_shard` would not do: it is the first one, so a new order would give its logins to another.
         def shard_of(model)
           # The gem activerecord-tenanted connects to a tenant's shard only at the first query.
-          return model.current_tenant if model.try(:tenanted?)
+          return model.current_tenant if tenanted?(model)
 
           shard = model.current_shard
-          shard unless [nil, database_of(model, model.default_shard)].include?(database_of(model, shard))
+          shard if ![nil, database_of(model, :default)].include?(database_of(model, shard)) && sharded?(model)
+        end
+
+        def sharded?(model) = shards_of(model).lazy.filter_map { |shard| database_of(model, shard) }.uniq.first(2).many?
+
+        def shards_of(model)
+          # Only Rails 8 has a public list of a model's shards.
+          shards = handler.send(:get_pool_manager, model.connection_specification_name)&.shard_names.to_a.uniq
+          # Apartment 4 registers the pool of each tenant as a shard.
+          prefix = ::Apartment.try(:config)&.shard_key_prefix if apartment?
+          prefix ? shards.reject { |shard| shard.start_with?("#{prefix}_") } : shards
         end
 
         def database_of(model, shard)
@@ -62,11 +78,9 @@ module Holdfast
         end
 
         def each_shard(model, &block)
-          return (model.try(:tenanted_subtenant_of) || model).with_each_tenant(&block) if model.try(:tenanted?)
+          return (model.try(:tenanted_subtenant_of) || model).with_each_tenant(&block) if tenanted?(model)
 
-          # Only Rails 8 has a public list of a model's shards.
-          shards = handler.send(:get_pool_manager, model.connection_specification_name).shard_names.uniq
-          shards.each { |shard| ActiveRecord::Base.connected_to(role: writing, shard:, &block) }
+          shards_of(model).each { |shard| ActiveRecord::Base.connected_to(role: writing, shard:, &block) }
         end
 
         def apartment_of(model)
