@@ -117,10 +117,11 @@ export async function scopesBesidePreviousRelease(site: Site): Promise<void> {
 /** The page of devices asks for the password, or sends a user of single sign-on through her provider. */
 export async function confirmationOnPage(site: Site): Promise<void> {
   const [app] = await site.pair();
-  for (const hasProvider of [false, true]) {
+  // devise_token_auth gives each user with a password the provider `email`.
+  for (const provider of [undefined, 'email', 'company']) {
     const ann = await app.register();
     const [laptop, phone] = [await app.addDevice(ann), await app.addDevice(ann)];
-    if (hasProvider) await app.call(laptop, 'link/company');
+    if (provider !== undefined) await app.call(laptop, `link/${provider}`);
     await app.call(laptop, 'age');
     await using devices = await DevicesPage.open(app, laptop);
     const { page, endOthers } = devices;
@@ -128,7 +129,7 @@ export async function confirmationOnPage(site: Site): Promise<void> {
     const password = page.getByLabel(/password/);
     await press(endOthers);
     assert.equal(await page.getByRole('alert').count(), 0, 'the page shows an error too early');
-    if (hasProvider) {
+    if (provider === 'company') {
       assert.equal(await password.count(), 0, 'the page asks a user of single sign-on for a password');
       await site.assertIn(phone, ann, 'a device ended without a confirmation');
       await press(page.getByRole('button', { name: /provider/ }));
