@@ -1,6 +1,6 @@
-/** The cases of an ordinary application with Doctrine, which has only the first screen's settings, and never calls the bundle. */
+/** The cases of an ordinary application with Doctrine, which has only the first screen's settings. */
 import assert from 'node:assert/strict';
-import { writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PhpSuite } from '../../applications/php-suites.ts';
 import { type Account, type App, PASSWORD, remembered } from '../app.ts';
@@ -15,8 +15,8 @@ export const program = phpProgram('symfony', 'ordinary.php');
 
 const instances = new WeakMap<Site, Promise<App>>();
 
-async function spawn(site: Site, prefix = site.prefix): Promise<App> {
-  return (await site.spawn(() => ({ PREFIX: prefix, [IS_ORDINARY]: '1' }))).listening();
+async function spawn(site: Site, settings: Record<string, string> = {}): Promise<App> {
+  return (await site.spawn(() => ({ ...settings, [IS_ORDINARY]: '1' }))).listening();
 }
 
 function instanceOf(site: Site): Promise<App> {
@@ -132,9 +132,60 @@ export async function ownChanges(site: Site): Promise<void> {
   assert.deepEqual([await keysOf(site, ann), await lettersOf(site, { name: email, id: email })], [[], 'd']);
 }
 
+/** `Security::logout()` throws if the request has no user. */
+export async function ownDeletion(site: Site): Promise<void> {
+  await using withFunction = await spawn(site, { HOLDFAST: '{"user": "CustomerId"}' });
+  const queries: Record<string, string>[] = [{ logout: '1' }, {}];
+  for (const app of [await instanceOf(site), withFunction]) {
+    for (const [index, query] of queries.entries()) {
+      const ann = await app.register();
+      const owner = app === withFunction ? { ...ann, id: `customer-${index + 1}` } : ann;
+      const [laptop, phone] = [await app.addDevice(ann), await app.addDevice(ann)];
+      assert.equal((await site.keys(owner)).length, 2);
+      await app.call(laptop, `change/${ann.name}`, { save: 'remove', ...query });
+      assert.deepEqual([await site.keys(owner), await app.user(phone)], [[], null], 'a login outlived its account');
+    }
+  }
+}
+
+/** Two firewalls have the application's own providers. That of `own` loads the same entity as `main`. */
+export async function ownProvider(site: Site): Promise<void> {
+  const app = await instanceOf(site);
+  const ann = await app.register();
+  const firewalls = ['own', 'staff'];
+  const counts = () =>
+    Promise.all(firewalls.map(async (name) => (await site.keys(ann, `${site.prefix}${name}:`)).length));
+  for (const name of firewalls) await app.call(new Browser(), `${name}/login/${ann.name}`, { password: PASSWORD });
+  assert.deepEqual(await counts(), [1, 1]);
+  await app.call(new Browser(), `endAll/${ann.name}`);
+  assert.deepEqual(await counts(), [0, 1], "endAll() must end this user's logins, and not her namesake's");
+}
+
+export async function commands(site: Site, suite: PhpSuite): Promise<void> {
+  await using app = await spawn(site);
+  const ann = await app.register();
+  const run = (...words: string[]) => app.run(suite.php(program, ...words));
+  await addDevices(app, ann);
+  assert.equal((await run('shop:password', ann.name)).code, 0);
+  assert.deepEqual(await keysOf(site, ann), [], "a record outlived a command's transaction");
+
+  const bob = await app.register('bob');
+  await addDevices(app, bob);
+  {
+    using _ = site.fail('SESSION.DELUSER', bob);
+    assert.notEqual((await run('shop:password', bob.name)).code, 0, 'a command hid that it had ended no login');
+  }
+
+  // An image is built without the variables of production.
+  await rm(join(app.instance.directory, 'var'), { recursive: true });
+  const unset = 'HOLDFAST={"url": "%env(HOLDFAST_URL)%"}';
+  const { code, stdout, stderr } = await app.run(['env', unset, ...suite.php(program, 'cache:warmup')]);
+  assert.equal(code, 0, stdout + stderr);
+}
+
 export async function usersFile(site: Site, suite: PhpSuite): Promise<void> {
   const prefix = site.prefix.replace(':', 'f:');
-  await using app = await spawn(site, prefix);
+  await using app = await spawn(site, { PREFIX: prefix });
   const accounts = [await app.register(), await app.register('bob')];
   const [ann, bob] = accounts.map(({ name }) => name);
   const run = async (content: string | Buffer) => {

@@ -4,6 +4,7 @@ declare(strict_types=1);
 
 namespace Holdfast\Symfony;
 
+use Closure;
 use Doctrine\ORM\EntityManagerInterface;
 use Doctrine\ORM\Event\OnFlushEventArgs;
 use Doctrine\ORM\Event\PostUpdateEventArgs;
@@ -25,7 +26,8 @@ final class DoctrineAccounts implements EventSubscriberInterface
     /** @var WeakMap<UserInterface, Credentials|true> the result of a login's rehashing, or true while that runs */
     private WeakMap $rehashes;
 
-    public function __construct(private readonly Logins $logins, private readonly ?ManagerRegistry $doctrine)
+    /** @param Closure(): Logins $logins is lazy, since every command ends here, also where the URL's variable is unset */
+    public function __construct(private readonly Closure $logins, private readonly ?ManagerRegistry $doctrine)
     {
         $this->rehashes = new WeakMap();
     }
@@ -53,7 +55,7 @@ final class DoctrineAccounts implements EventSubscriberInterface
     public function afterRehash(LoginSuccessEvent $event): void
     {
         if (isset($this->rehashes[$event->getUser()])) {
-            $this->rehashes[$event->getUser()] = Credentials::of($event->getUser(), $this->logins->ids());
+            $this->rehashes[$event->getUser()] = Credentials::of($event->getUser(), $this->ids());
         }
     }
 
@@ -65,7 +67,7 @@ final class DoctrineAccounts implements EventSubscriberInterface
                 // A reference that was never loaded has no identifier once its row is gone.
                 $manager->initializeObject($entity);
                 $earlier = $manager->getUnitOfWork()->getOriginalEntityData($entity);
-                $this->note(new EntityChange($manager, $entity, $this->logins->ids(), $earlier));
+                $this->note(new EntityChange($manager, $entity, $this->ids(), $earlier));
             }
         }
     }
@@ -78,7 +80,7 @@ final class DoctrineAccounts implements EventSubscriberInterface
         }
         $pairs = array_filter($manager->getUnitOfWork()->getEntityChangeSet($entity), is_array(...));
         $earlier = array_map(fn (array $pair) => $pair[0], $pairs);
-        $change = new EntityChange($manager, $entity, $this->logins->ids(), $earlier);
+        $change = new EntityChange($manager, $entity, $this->ids(), $earlier);
         if ($change->concernsCredentials()) {
             $this->note($change);
         }
@@ -106,8 +108,13 @@ final class DoctrineAccounts implements EventSubscriberInterface
         $manager = $this->doctrine?->getManagerForClass($user::class);
 
         return $manager instanceof EntityManagerInterface && $manager->contains($user)
-            ? (new EntityChange($manager, $user, $this->logins->ids()))->saved()
+            ? (new EntityChange($manager, $user, $this->ids()))->saved()
             : null;
+    }
+
+    private function ids(): UserIds
+    {
+        return ($this->logins)()->ids();
     }
 
     /** The first change of a transaction has the credentials that the logins know. */
@@ -125,7 +132,7 @@ final class DoctrineAccounts implements EventSubscriberInterface
             unset($this->changes[$key]);
             [$before, $after] = [$change->before, $change->saved()];
             if ($after === null || !($after->equals($before) || $this->isRehash($change->user, $before, $after))) {
-                $this->logins->entityChanged($change, $after);
+                ($this->logins)()->entityChanged($change, $after);
             }
         }
     }

@@ -60,11 +60,11 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
             $config['ttl'],
             service_closure('security.user_providers')->nullOnInvalid(),
             service(UserProviders::class),
-            service_closure(DoctrineAccounts::class),
+            service(DoctrineAccounts::class),
         ])->tag('kernel.reset', ['method' => 'reset']);
         $doctrine = service('doctrine')->nullOnInvalid();
         $services->set(UserProviders::class)->args([null, [], [], $doctrine]);
-        $accounts = $services->set(DoctrineAccounts::class)->args([service(Logins::class), $doctrine]);
+        $accounts = $services->set(DoctrineAccounts::class)->args([service_closure(Logins::class), $doctrine]);
         $services->set(TransitionCommand::class)
             ->args([service(Connections::class), service(Logins::class), service(UserProviders::class), $doctrine])
             ->tag('console.command');

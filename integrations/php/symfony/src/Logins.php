@@ -38,7 +38,6 @@ final class Logins implements ResetInterface
     /**
      * @param ServiceProviderInterface $firewalls has the FirewallConfig of each firewall that is not stateless
      * @param Closure $provider returns the chain of all user providers, if there is one
-     * @param Closure(): DoctrineAccounts $doctrine
      */
     public function __construct(
         private readonly Connections $connections,
@@ -50,7 +49,7 @@ final class Logins implements ResetInterface
         private readonly ?int $ttl,
         private readonly Closure $provider,
         private readonly UserProviders $providers,
-        private readonly Closure $doctrine,
+        private readonly DoctrineAccounts $doctrine,
     ) {
     }
 
@@ -97,9 +96,10 @@ final class Logins implements ResetInterface
      */
     public function entityChanged(EntityChange $change, ?Credentials $after): void
     {
-        // After the response, this device cannot get new cookies. A copy without the request's logins ends it too.
+        // A copy without the request's logins ends this device like any other, and leaves the request its user. After
+        // the response, the device cannot get new cookies. After a deletion, `Security::logout()` needs that user.
         $logins = $this;
-        if ($this->hasResponded) {
+        if ($this->hasResponded || $after === null) {
             ($logins = clone $this)->reset();
         }
         $contexts = $this->contextsOf($change->user, $change->manager);
@@ -174,7 +174,7 @@ final class Logins implements ResetInterface
             new ContextSession($context, $this->providers->contexts(), $this->tokens, $this->requests, $this->ttl),
             $this->ids(),
             $this->providers,
-            ($this->doctrine)(),
+            $this->doctrine,
         );
     }
 

@@ -62,14 +62,16 @@ final class UserIds
      */
     public function reload(UserInterface $earlier, UserInterface $changed): ?Credentials
     {
-        foreach ([$earlier, $changed] as $user) {
+        // Doctrine's provider throws for an entity that has been deleted, since that has lost its primary key.
+        $isRenamed = $changed->getUserIdentifier() !== $earlier->getUserIdentifier();
+        foreach ($isRenamed ? [$earlier, $changed] : [$earlier] as $user) {
             try {
                 $saved = ($this->provider)()?->refreshUser($user) ?? $changed;
             } catch (UserNotFoundException) {
                 continue;
             }
             // A provider that keeps its users in memory returns the changed object, whether it is saved or not.
-            $isInDoubt = $saved === $changed && $changed->getUserIdentifier() !== $earlier->getUserIdentifier();
+            $isInDoubt = $saved === $changed && $isRenamed;
 
             return Credentials::of($isInDoubt && !$this->isFoundByIdentifier($changed) ? $earlier : $saved, $this);
         }

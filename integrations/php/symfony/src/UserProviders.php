@@ -7,6 +7,7 @@ namespace Holdfast\Symfony;
 use Doctrine\ORM\EntityManagerInterface;
 use Doctrine\Persistence\ManagerRegistry;
 use Symfony\Component\Security\Core\Exception\UserNotFoundException;
+use Symfony\Component\Security\Core\User\InMemoryUser;
 use Symfony\Component\Security\Core\User\UserInterface;
 use Symfony\Contracts\Service\ServiceProviderInterface;
 
@@ -35,7 +36,7 @@ final class UserProviders
     /** Is equal for contexts that have exactly the same users. */
     public function kindOf(string $context): string
     {
-        $kinds = array_unique($this->kindsOf($context));
+        $kinds = array_unique(array_map($this->sourceOf(...), $this->byContext[$context]));
         sort($kinds);
 
         return json_encode($kinds ?: $context);
@@ -44,7 +45,15 @@ final class UserProviders
     /** Whether some users can log in to both contexts. */
     public function areAlike(string $context, string $other): bool
     {
-        return $context === $other || array_intersect($this->kindsOf($context), $this->kindsOf($other)) !== [];
+        foreach ($this->byContext[$context] as $left) {
+            foreach ($this->byContext[$other] as $right) {
+                if ($left === $right || $this->loadsEntityOf($left, $right) || $this->loadsEntityOf($right, $left)) {
+                    return true;
+                }
+            }
+        }
+
+        return $context === $other;
     }
 
     /**
@@ -89,20 +98,28 @@ final class UserProviders
         return $this->byContext[$context] ?: array_keys($this->providers->getProvidedServices());
     }
 
-    /** @return list<string> */
-    private function kindsOf(string $context): array
+    /** Whether a provider has the users of an `entity` provider. One that claims every class says nothing by that. */
+    private function loadsEntityOf(string $id, string $other): bool
     {
-        return array_map($this->sourceOf(...), $this->byContext[$context]);
+        $supports = $this->providers->get($id)->supportsClass(...);
+
+        return isset($this->entities[$other]) && $supports($this->classOf($other)) && !$supports(InMemoryUser::class)
+            && (!isset($this->entities[$id]) || $this->managerOf($id) === $this->managerOf($other));
     }
 
     /** Providers that find one entity by different properties have the same users. */
     private function sourceOf(string $id): string
     {
-        if (!isset($this->entities[$id])) {
-            return $id;
-        }
-        [$class, , $manager] = $this->entities[$id];
+        return isset($this->entities[$id]) ? "{$this->managerOf($id)} {$this->classOf($id)}" : $id;
+    }
 
-        return ($manager ?? $this->doctrine->getDefaultManagerName()) . ' ' . ltrim($class, '\\');
+    private function classOf(string $id): string
+    {
+        return ltrim($this->entities[$id][0], '\\');
+    }
+
+    private function managerOf(string $id): string
+    {
+        return $this->entities[$id][2] ?? $this->doctrine->getDefaultManagerName();
     }
 }

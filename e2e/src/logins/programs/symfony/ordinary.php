@@ -12,11 +12,19 @@ use Doctrine\DBAL\Exception\UniqueConstraintViolationException;
 use Doctrine\ORM\EntityManagerInterface;
 use Doctrine\ORM\Mapping as ORM;
 use Symfony\Bundle\SecurityBundle\Security;
+use Symfony\Component\Console\Attribute\AsCommand;
+use Symfony\Component\Console\Command\Command;
+use Symfony\Component\Console\Input\{InputArgument, InputInterface};
+use Symfony\Component\Console\Output\OutputInterface;
 use Symfony\Component\DependencyInjection\Loader\Configurator\ContainerConfigurator;
 use Symfony\Component\EventDispatcher\EventDispatcherInterface;
 use Symfony\Component\HttpFoundation\{JsonResponse, Request, Response};
 use Symfony\Component\Routing\Loader\Configurator\RoutingConfigurator;
-use Symfony\Component\Security\Core\User\{PasswordAuthenticatedUserInterface, PasswordUpgraderInterface, UserInterface};
+use Symfony\Component\Security\Core\Exception\UnsupportedUserException;
+use Symfony\Component\Security\Core\User\{InMemoryUser, PasswordAuthenticatedUserInterface, PasswordUpgraderInterface};
+use Symfony\Component\Security\Core\User\{UserInterface, UserProviderInterface};
+
+use function Symfony\Component\DependencyInjection\Loader\Configurator\service;
 
 #[ORM\Entity(repositoryClass: Customers::class)]
 class Customer implements UserInterface, PasswordAuthenticatedUserInterface
@@ -64,6 +72,54 @@ class Customers extends Doctrine\ORM\EntityRepository implements PasswordUpgrade
     }
 }
 
+/** The application's own provider of the same entity. */
+class CustomerProvider extends Symfony\Bridge\Doctrine\Security\User\EntityUserProvider {}
+
+/** Has other people under the customers' names, and claims every class. */
+class StaffProvider implements UserProviderInterface
+{
+    public function loadUserByIdentifier(string $identifier): UserInterface
+    {
+        return new InMemoryUser($identifier, 'secret');
+    }
+
+    public function refreshUser(UserInterface $user): UserInterface
+    {
+        return $user instanceof InMemoryUser ? $user : throw new UnsupportedUserException();
+    }
+
+    public function supportsClass(string $class): bool
+    {
+        return true;
+    }
+}
+
+/** Doctrine removes this ID from an account that it deletes. */
+class CustomerId
+{
+    public function __invoke(Customer $user): string
+    {
+        return "customer-$user->id";
+    }
+}
+
+#[AsCommand('shop:password')]
+class PasswordCommand extends Command
+{
+    public function __construct(private EntityManagerInterface $manager)
+    {
+        parent::__construct();
+        $this->addArgument('name', InputArgument::REQUIRED);
+    }
+
+    protected function execute(InputInterface $input, OutputInterface $output): int
+    {
+        $user = $this->manager->getRepository(Customer::class)->findOneBy(['email' => $input->getArgument('name')]);
+        $this->manager->wrapInTransaction(fn () => $user->hash = 'locked');
+        return self::SUCCESS;
+    }
+}
+
 class OrdinaryKernel extends Symfony\Component\HttpKernel\Kernel
 {
     use Symfony\Bundle\FrameworkBundle\Kernel\MicroKernelTrait;
@@ -86,20 +142,31 @@ class OrdinaryKernel extends Symfony\Component\HttpKernel\Kernel
     protected function configureContainer(ContainerConfigurator $container): void
     {
         $container->import(getcwd() . '/holdfast.yaml');
+        if (getenv('HOLDFAST')) $container->extension('holdfast', json_decode(getenv('HOLDFAST'), true));
         $container->extension('framework', ['secret' => 'keyboard cat']);
+        $container->services()
+            ->set(CustomerId::class, CustomerId::class)
+            ->set(StaffProvider::class, StaffProvider::class)
+            ->set(CustomerProvider::class, CustomerProvider::class)->args([service('doctrine'), Customer::class, 'email'])
+            ->set(PasswordCommand::class, PasswordCommand::class)->autowire()->tag('console.command');
         $form = fn (string $route) => ['check_path' => $route, 'post_only' => false, 'password_parameter' => 'password'];
         $container->extension('security', [
-            'password_hashers' => [Customer::class => ['algorithm' => 'bcrypt', 'cost' => self::COST]],
+            'password_hashers' => [Customer::class => ['algorithm' => 'bcrypt', 'cost' => self::COST], InMemoryUser::class => 'plaintext'],
             'providers' => [
                 'by_email' => ['entity' => ['class' => Customer::class, 'property' => 'email']],
                 'by_nickname' => ['entity' => ['class' => Customer::class, 'property' => 'nickname']],
+                'own' => ['id' => CustomerProvider::class],
+                'staff' => ['id' => StaffProvider::class],
             ],
             'firewalls' => [
                 'api' => ['pattern' => '^/api/', 'form_login' => ['provider' => 'by_nickname'] + $form('api_login')],
+                'own' => ['pattern' => '^/own/', 'provider' => 'own', 'form_login' => $form('own_login')],
+                'staff' => ['pattern' => '^/staff/', 'provider' => 'staff', 'form_login' => $form('staff_login')],
                 'main' => [
                     'lazy' => true,
                     'provider' => 'by_email',
                     'form_login' => $form('login'),
+                    'logout' => true,
                     'remember_me' => ['secret' => 'keyboard cat', 'remember_me_parameter' => 'remember'],
                 ],
             ],
@@ -109,10 +176,9 @@ class OrdinaryKernel extends Symfony\Component\HttpKernel\Kernel
     protected function configureRoutes(RoutingConfigurator $routes): void
     {
         $routes->add('login', '/login/{name}');
-        $routes->add('api_login', '/api/login/{name}');
-        foreach (['page' => '/', 'register' => '/register/{name}', 'change' => '/change/{name}'] as $action => $path) {
-            $routes->add($action, $path)->controller("kernel::$action");
-        }
+        foreach (['api', 'own', 'staff'] as $firewall) $routes->add("{$firewall}_login", "/$firewall/login/{name}");
+        $routes->add('page', '/')->controller('kernel::page');
+        foreach (['register', 'change', 'endAll'] as $action) $routes->add($action, "/$action/{name}")->controller("kernel::$action");
     }
 
     public function page(Security $security): Response
@@ -167,7 +233,15 @@ class OrdinaryKernel extends Symfony\Component\HttpKernel\Kernel
                 $connection->update('Customer', ['hash' => $user->hash], ['id' => $user->id]);
                 break;
         }
+        if ($query->has('logout')) $security->logout(false);
         return new JsonResponse(['hash' => $user->hash]);
+    }
+
+    /** The only route that calls the bundle, as the manual asks after a reset with SQL. */
+    public function endAll(Holdfast\Symfony\Logins $logins, EntityManagerInterface $manager, string $name): Response
+    {
+        $logins->endAll($manager->getRepository(Customer::class)->findOneBy(['email' => $name]), 'password-change');
+        return new Response();
     }
 
     private static function hash(string $password, int $cost = self::COST): string
