@@ -173,6 +173,20 @@ export async function startup(site: Site, suite: PhpSuite): Promise<void> {
     const { stdout, stderr } = await build('TENANT_BUNDLE=');
     assert.match(stdout + stderr, /holdfast\.user must name a service/);
   }
+  for (const [ldap, isRefused] of [
+    ['extra_fields: [mail]', true],
+    ['uid_key: null', true],
+    ['extra_fields: [mail, sAMAccountName]', false],
+    ['uid_key: uid', false],
+  ] as const) {
+    await writeFile(
+      settings,
+      `security: { providers: { people: { ldap: { service: logger, base_dn: o=shop, ${ldap} } } } }`,
+    );
+    const { stdout, stderr } = await build('TENANT_BUNDLE=');
+    assert.equal(/Holdfast: the LDAP provider/.test(stdout + stderr), isRefused, `${ldap}: ${stdout}${stderr}`);
+    await rm(join(app.instance.directory, 'var'), { recursive: true, force: true });
+  }
   await rm(settings);
   const withTenants = await build('TENANT_BUNDLE=1');
   assert.notEqual(withTenants.code, 0, 'the bundle starts although it cannot tell tenants apart');

@@ -5,6 +5,7 @@ declare(strict_types=1);
 namespace Holdfast\Symfony;
 
 use Symfony\Component\Config\Definition\Configurator\DefinitionConfigurator;
+use Symfony\Component\DependencyInjection\ChildDefinition;
 use Symfony\Component\DependencyInjection\Compiler\CompilerPassInterface;
 use Symfony\Component\DependencyInjection\ContainerBuilder;
 use Symfony\Component\DependencyInjection\Exception\LogicException;
@@ -97,18 +98,38 @@ final class HoldfastSymfonyBundle extends AbstractBundle implements CompilerPass
     public function process(ContainerBuilder $container): void
     {
         $config = $container->getDefinition(Connections::class)->getArgument(0);
-        $forTenants = current(preg_grep('/Tenan(t|cy)/i', array_keys($container->getParameter('kernel.bundles'))));
-        // Such bundles switch a connection without telling Doctrine, so nothing says which tenant has an account.
-        if ($forTenants !== false && $config['user'] === null && $config['logins'] && $config['url'] !== null) {
-            throw new LogicException("Holdfast: $forTenants is installed, so two tenants' users with one identifier "
-                . "could see and end each other's devices. Set holdfast.user to a service that returns the tenant with "
-                . "the user's ID. If all tenants share their users, it can return getUserIdentifier().");
+        if ($config['user'] === null && $config['logins'] && $config['url'] !== null) {
+            self::checkIdentifiers($container);
         }
         foreach (array_filter(['user' => $config['user'], 'user_limit' => $config['user_limit']]) as $option => $id) {
             $isService = $container->has($id);
             $class = $isService ? $container->getReflectionClass($container->findDefinition($id)->getClass()) : null;
             if (!$isService || $class?->hasMethod('__invoke') === false) {
                 throw new LogicException("Holdfast: holdfast.$option must name a service with __invoke(), not $id.");
+            }
+        }
+    }
+
+    /** Without `user`, each account must have one identifier, which no other account has. */
+    private static function checkIdentifiers(ContainerBuilder $container): void
+    {
+        $forTenants = current(preg_grep('/Tenan(t|cy)/i', array_keys($container->getParameter('kernel.bundles'))));
+        // Such bundles switch a connection without telling Doctrine, so nothing says which tenant has an account.
+        if ($forTenants !== false) {
+            throw new LogicException("Holdfast: $forTenants is installed, so two tenants' users with one identifier "
+                . "could see and end each other's devices. Set holdfast.user to a service that returns the tenant with "
+                . "the user's ID. If all tenants share their users, it can return getUserIdentifier().");
+        }
+        foreach ($container->getDefinitions() as $id => $provider) {
+            if (!$provider instanceof ChildDefinition || $provider->getParent() !== 'security.user.provider.ldap') {
+                continue;
+            }
+            // It takes the directory's spelling from `uid_key`, but fetches only `extra_fields` if it has any.
+            $key = $provider->getArgument(SymfonyInternals::LDAP_UID_KEY);
+            $fields = $provider->getArgument(SymfonyInternals::LDAP_EXTRA_FIELDS);
+            if ($key === null || ($fields !== [] && !in_array($key, $fields, true))) {
+                throw new LogicException("Holdfast: the LDAP provider $id keeps a name as it was typed, so ending the "
+                    . "logins of ann would miss ANN. Set its uid_key, and add that attribute to any extra_fields.");
             }
         }
     }

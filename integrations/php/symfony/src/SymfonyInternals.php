@@ -39,6 +39,9 @@ final class SymfonyInternals
     /** The service that reloads a session's user, and the position of its providers. */
     public const CONTEXT_LISTENER = 'security.context_listener';
     public const USER_PROVIDERS = 1;
+    /** Positions among the arguments of an LDAP provider. */
+    public const LDAP_UID_KEY = 5;
+    public const LDAP_EXTRA_FIELDS = 8;
 
     /** @throws LogicException */
     public static function check(): void
