@@ -125,6 +125,19 @@ class TenantsTest < ActionDispatch::IntegrationTest
     assert_nil tenant_of(sharded_model('Single', north: 'main', south: 'main'), :north)
   end
 
+  test 'a shard that is connected on demand is a tenant, even as the first one of its process' do
+    model = Class.new(ActiveRecord::Base) do
+      def self.name = 'OnDemand'
+      self.abstract_class = self.connection_class = true
+    end
+    tenants = %i[north south].map do |shard|
+      database = { adapter: 'sqlite3', database: shard.to_s }
+      ActiveRecord::Base.connected_to(role: :writing, shard:) { model.establish_connection(database) }
+      tenant_of(model, shard)
+    end
+    assert_equal %w[north south], tenants
+  end
+
   test "an application's own names are no tenant library" do
     User.define_singleton_method(:tenanted?) { true }
     with_constant(:Apartment, Class.new { const_set(:Tenant, Class.new) }) { assert_nil tenant_of(User) }

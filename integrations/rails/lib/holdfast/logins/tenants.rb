@@ -59,7 +59,10 @@ module Holdfast
           return model.current_tenant if tenanted?(model)
 
           shard = model.current_shard
-          shard if ![nil, database_of(model, :default)].include?(database_of(model, shard)) && sharded?(model)
+          return if [nil, database_of(model, :default)].include?(database_of(model, shard))
+
+          # A model without a declared shard connects on demand, so this process may not know its other databases.
+          shard if sharded?(model) || database_of(model, model.default_shard).nil?
         end
 
         def sharded?(model) = shards_of(model).lazy.filter_map { |shard| database_of(model, shard) }.uniq.first(2).many?
