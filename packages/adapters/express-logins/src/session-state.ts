@@ -28,10 +28,22 @@ export function userOf(session: object | undefined, { user }: LoginsOptions): st
   return id === undefined || id === null || id === false || id === '' ? undefined : userIdOf(id);
 }
 
-/** The fields of a session that the option `user` reads. */
-export function userFieldsOf(session: object, { user }: LoginsOptions): Set<unknown> {
-  const read = new Set<unknown>();
-  user(new Proxy(session, { get: (_, name) => read.add(name) && Reflect.get(session, name) }) as SessionData);
+/** The fields of a session that the option `user` reads, at every level, such as `passport` and `passport.user`. */
+export function userFieldsOf(session: object, { user }: LoginsOptions): Set<string> {
+  const read = new Set<string>();
+  // A proxy of a frozen object could not return proxies, so the target is a copy.
+  const watched = (object: object, path: string): object =>
+    new Proxy(
+      { ...object },
+      {
+        get(_, name) {
+          const [field, value] = [path + String(name), Reflect.get(object, name)];
+          read.add(field);
+          return value?.constructor === Object ? watched(value, `${field}.`) : value;
+        },
+      },
+    );
+  user(watched(session, '') as SessionData);
   return read;
 }
 

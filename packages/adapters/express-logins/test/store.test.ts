@@ -76,6 +76,18 @@ describe("expressLogins and the sessions' store", () => {
     assert.equal(await promisify(memory.store.get)(id), null);
   });
 
+  it('tells two guards apart whose users have the same ID in one object of the session', async () => {
+    const { options } = watchedClient();
+    const userAt = (name: string) => (data: object) => Reflect.get(data, 'auth')?.[name];
+    const logIn: RequestHandler = (req, _res, next) =>
+      next(void Object.assign(req.session, { auth: Object.freeze({ customer: 1, staff: 1 }) }));
+    const browser = (await serve(sessions(), expressLogins({ ...options, user: userAt('customer') }), logIn))();
+    expressLogins({ ...options, prefix: 'staff:', user: userAt('staff') });
+    await browser('user');
+    const [id = assert.fail()] = Object.keys(Reflect.get(memory.store, 'sessions'));
+    assert.equal(await promisify(memory.store.get)(id), null);
+  });
+
   it("ends the other guards' logins with a session that one guard refuses", async () => {
     const staff = expressLogins({ ...memory, prefix: 'staff:' });
     const customers = expressLogins(memory);
