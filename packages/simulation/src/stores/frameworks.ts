@@ -189,7 +189,15 @@ function reactRouter(options: WebStoreOptions): WebStore {
       onId?.(id);
       return id;
     };
+    let isDestroyed = false;
+    /** A change after the request's own logout begins another session, and the checks require that this one stays ended. */
+    const saveAfterLogout = async (): Promise<never> => {
+      session.set('message', 'goodbye');
+      await storage.commitSession(session);
+      throw Object.assign(new Error('the session has ended'), { code: 'ENOENT' });
+    };
     const save = async (maxAgeMs: number | undefined): Promise<void> => {
+      if (isDestroyed) return saveAfterLogout();
       for (const name of Object.keys(session.data)) session.unset(name);
       for (const [name, value] of Object.entries(data)) session.set(name, value);
       const header = await storage.commitSession(session, { encode, ...(maxAgeMs && { maxAge: maxAgeMs / 1_000 }) });
@@ -199,7 +207,10 @@ function reactRouter(options: WebStoreOptions): WebStore {
       data,
       save,
       touch: save,
-      destroy: () => storage.destroySession(session),
+      async destroy() {
+        await storage.destroySession(session);
+        isDestroyed = true;
+      },
       regenerate: async () => (await storage.regenerateSession(session)).has('name'),
     };
   };
