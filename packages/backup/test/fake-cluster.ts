@@ -4,7 +4,6 @@ import {
   type Command,
   encodeBatch,
   encodeCommandBody,
-  invalid,
   type NodeStatus,
   operationCodes,
   RequestError,
@@ -34,8 +33,7 @@ export class FakeCluster {
   shardsDigest: number | undefined;
   /** Added to the revision of each backup part, as recoveries do. */
   revisionOffset = 0;
-  /** Undefined imitates an older release that rejects the query. */
-  salvageRevision: number | undefined = 0;
+  salvageRevision = 0;
   /** The chains whose log hold was released. */
   readonly released: string[] = [];
   #begun = 0;
@@ -92,10 +90,7 @@ export class FakeCluster {
     if (request.type === 'backup-hold' && this.failsToHold) {
       throw new RequestError({ code: 'NO_SPACE', problem: 'no room' });
     }
-    if (request.type === 'restore-status') {
-      if (this.salvageRevision === undefined) throw invalid('the request has too many fields', 'upgrade');
-      return { salvageRevision: this.salvageRevision };
-    }
+    if (request.type === 'restore-status') return { salvageRevision: this.salvageRevision };
     if (request.type !== 'backup-begin') return {};
     const { since = null } = request;
     if (since !== null && this.hasGap) throw new RequestError({ code: 'BACKUP_GAP', problem: 'the log is gone' });

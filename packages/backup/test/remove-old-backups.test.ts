@@ -66,14 +66,6 @@ describe('old backups', () => {
     assert.deepEqual(await hours(), ['05']);
   });
 
-  it('keep that chain if the node cannot tell whether a merge is awaited', async () => {
-    await takeMany(2);
-    salvage();
-    cluster.salvageRevision = undefined;
-    await take(1);
-    assert.deepEqual(await hours(), ['01', '02']);
-  });
-
   it('are removed and reported, except for the given number of newest ones', async () => {
     await takeMany(3);
     await take(2);

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import {
   type Command,
-  invalid,
   MACHINE_VERSION_MAX,
   RECOVERY_REVISION_GAP,
   RequestError,
   type RestoreStatusQuery,
 } from '@holdfast/protocol';
+import { SERVED_VERSION } from '@holdfast/sessions';
 import type { BackupDirectory } from '@holdfast/storage';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { openBackup } from '../src/backup-files.ts';
@@ -78,10 +78,6 @@ describe('the steps of a restore', () => {
     if (request.type === 'cleanup') return { removed: 0, isDone: true };
     if (request.type === 'restore-status') {
       const { restoreId, backup, withSalvage, backupTimeMs } = request as RestoreStatusQuery;
-      if (withSalvage && refused === 'withSalvage') throw invalid('the request has too many fields', 'upgrade');
-      // Such a node takes the position of another cluster's backup for one of its own.
-      if (backup && refused === 'withSalvage')
-        return restores.outcome(restoreId, { ...backup, index: backup.index - 1 });
       return restores.outcome(restoreId, backup, withSalvage, backupTimeMs);
     }
     if (request.type === refused) throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is full' });
@@ -125,7 +121,7 @@ describe('the steps of a restore', () => {
 
   const logOut = () => target.apply(nowMs, { type: 'delete', ids: ['a'] });
 
-  for (const version of [5, 6]) {
+  for (const version of [SERVED_VERSION, MACHINE_VERSION_MAX]) {
     it(`keeps a logout during the replay of a chain, at version ${version}`, async () => {
       await startAt(version);
       const onRegistered = () => assert.ok(!isReplaying);
@@ -140,7 +136,6 @@ describe('the steps of a restore', () => {
     it(`keeps that logout in a restore to a point in time, at version ${version}`, async () => {
       await startAt(version);
       assert.deepEqual(await merge(logOut, { at: 3_500 }), ['b', 'c', 'kept']);
-      assert.equal(nowMs >= 70_000, version === 5, 'only version 5 waits for the first registration to give way');
     });
   }
 
@@ -206,16 +201,6 @@ describe('the steps of a restore', () => {
     assert.deepEqual(await mergeWith({ includeUncertain: true }), everything);
   });
 
-  it('declines nothing after a salvage at version 5, where a restore does not end the recording', async () => {
-    await startAt(5);
-    target.machine.restores.noteDroppedSessions();
-    logOut();
-    clusterId = 'other';
-    assert.deepEqual(await mergeWith(), ['b', 'c', 'd', 'kept']);
-    assert.ok(target.machine.restores.recordsMisses);
-    assert.notEqual(target.machine.restores.salvageRevision, 0, 'the chain from before the salvage is kept');
-  });
-
   describe('while a salvage awaits the merge of another backup', () => {
     beforeEach(async () => {
       await startAt(6);
@@ -236,13 +221,11 @@ describe('the steps of a restore', () => {
       assert.match(warnings.join(), /gives up the sessions that the salvage dropped/);
     });
 
-    for (const refusal of [undefined, 'withSalvage'])
-      it(`accepts the backup after that merge${refusal ? ', on a node that rejects the query' : ''}`, async () => {
-        refused = refusal;
-        await execute({ type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: 3 } as Command);
-        await execute({ type: 'restore-commit', restoreId: 'r', chunks: 0 } as Command);
-        assert.ok((await mergeWith()).includes('b'));
-      });
+    it('accepts the backup after that merge', async () => {
+      await execute({ type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: 3 } as Command);
+      await execute({ type: 'restore-commit', restoreId: 'r', chunks: 0 } as Command);
+      assert.ok((await mergeWith()).includes('b'));
+    });
 
     it('accepts the backup after seven days, and does not prolong them by declining', async () => {
       for (const isWaiting of [true, false]) {
@@ -252,11 +235,6 @@ describe('the steps of a restore', () => {
         assert.equal(target.machine.restores.salvageRevision !== 0, isWaiting);
       }
       assert.ok((await mergeWith()).includes('d'));
-    });
-
-    it('works with a node that rejects the query', async () => {
-      refused = 'withSalvage';
-      assert.deepEqual(await mergeWith(), ['b', 'c', 'd', 'kept']);
     });
   });
 
@@ -287,15 +265,12 @@ describe('the steps of a restore', () => {
   });
 
   it('keeps that logout if the cluster switches its version during the replay', async () => {
-    await startAt(5);
-    const switchAfterLogout = () => [logOut(), target.apply(nowMs, { type: 'set-version', version: 6 })];
+    await startAt(SERVED_VERSION);
+    const switchAfterLogout = () => [
+      logOut(),
+      target.apply(nowMs, { type: 'set-version', version: MACHINE_VERSION_MAX }),
+    ];
     assert.deepEqual(await merge(switchAfterLogout, { at: 3_500 }), ['b', 'c', 'kept']);
-  });
-
-  it('registers again after a long replay at version 4, which records nothing', async () => {
-    await startAt(4);
-    const writeMuchLater = () => pass(1_800_000).then(() => target.store(nowMs, 'kept'));
-    assert.deepEqual(await merge(writeMuchLater), ['a', 'b', 'c', 'd', 'kept']);
   });
 
   it('fails if the cluster has dropped the registration, because logouts were not recorded since', async () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { invalid, RequestError } from '@holdfast/protocol';
+import { invalid } from '@holdfast/protocol';
 import { localHost } from '../src/local-host.ts';
 import { type BackupClient, noProgress } from '../src/ports.ts';
 import { Registration } from '../src/restore-registration.ts';
@@ -9,7 +9,7 @@ describe('uploading a restore', () => {
   let calls: string[];
   let staged: number[];
 
-  function upload({ delayed = -1, damagedAt = -1, revision = 7, refused = '', mayBlock = true, code = 'NO_SPACE' }) {
+  function upload({ delayed = -1, damagedAt = -1, revision = 7, mayBlock = true }) {
     calls = [];
     staged = [];
     const execute = async ({ type, number }: { readonly type: string; readonly number?: number }) => {
@@ -20,7 +20,6 @@ describe('uploading a restore', () => {
         calls.push('rejected');
         throw invalid('out of order', 'restart');
       }
-      if (type === refused) throw new RequestError({ code: code as 'NO_SPACE', problem: 'refused' });
       return { state: 'done', revision, isDone: calls.length > 4 };
     };
     async function* chunks() {
@@ -52,10 +51,8 @@ describe('uploading a restore', () => {
     assert.ok(calls.includes('warned at 0'));
   });
 
-  it('has the existing sessions copied for a large merge, and blocks only if the cluster cannot do that', async () => {
+  it('has the existing sessions copied for a large merge', async () => {
     await upload({ revision: 0, mayBlock: false });
     assert.deepEqual(calls.slice(2, 6), ['restore-copy', 'restore-copy', 'restore-copy', 'restore-commit']);
-    await upload({ revision: 0, mayBlock: false, refused: 'restore-copy', code: 'NOT_SUPPORTED' });
-    assert.deepEqual(calls.slice(2, 5), ['restore-copy', 'warned at 0', 'restore-commit']);
   });
 });
