@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict';
+
 export function sleep(delayMs: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, delayMs));
 }
@@ -5,7 +7,7 @@ export function sleep(delayMs: number): Promise<void> {
 /**
  * Polls until there is a result.
  * @param poll false and undefined: nothing yet
- * @throws {Error} when there is nothing within `timeoutMs`
+ * @throws {AssertionError} when there is nothing within `timeoutMs`
  */
 export async function until<T>(
   what: string,
@@ -17,7 +19,7 @@ export async function until<T>(
   for (;;) {
     const found = await poll();
     if (found !== false && found !== undefined) return found;
-    if (performance.now() > untilMs) throw new Error(`not within ${timeoutMs} ms: ${what}`);
+    if (performance.now() > untilMs) assert.fail(`not within ${timeoutMs} ms: ${what}`);
     await sleep(intervalMs);
   }
 }

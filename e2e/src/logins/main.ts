@@ -6,7 +6,7 @@ import { print, seconds } from '../stress-tests/output.ts';
 import { casesOf, type NamedCase } from './cases/index.ts';
 import type { Framework } from './framework.ts';
 import { frameworks } from './frameworks/index.ts';
-import { type Result, runCases } from './runner.ts';
+import { isFailure, type Result, runCases } from './runner.ts';
 import { Servers } from './servers.ts';
 
 const text = { type: 'string' } as const;
@@ -31,12 +31,13 @@ async function runVariant(variant: string, framework: Framework, servers: Server
     what: string,
     run: Omit<Parameters<typeof runCases>[1], 'servers' | 'rounds'>,
   ): Promise<void> => {
-    const report = ({ name, outcome, details, tookMs }: Result): void => {
-      if (outcome === 'fails') fail(what + name, details);
+    const report = (result: Result): void => {
+      const { name, outcome, details, tookMs } = result;
+      if (isFailure(result)) fail(what + name, details);
       else print(`  ${what}${name} (${seconds(tookMs)}): ${outcome}${details && `: ${details}`}`);
     };
     await runCases(framework, { servers, rounds, report, ...run }).then(
-      ({ results, logs }) => results.some(({ outcome }) => outcome === 'fails') && print(logs),
+      ({ results, logs }) => results.some(isFailure) && print(logs),
       (error: Error) => fail(`${what}setup`, error.message),
     );
   };
@@ -53,7 +54,10 @@ async function runVariant(variant: string, framework: Framework, servers: Server
       ({ results: [result] }) =>
         result?.outcome === 'fails'
           ? print(`  ${what}: noticed: ${result.details.split('\n')[0]?.slice(0, 100)}`)
-          : fail(what, 'the case does not notice'),
+          : fail(
+              what,
+              result?.outcome === 'breaks' ? `no assertion failed: ${result.details}` : 'the case does not notice',
+            ),
       (error: Error) => fail(what, error.message),
     );
   }

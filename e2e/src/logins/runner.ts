@@ -1,4 +1,5 @@
 /** Runs cases against one variant of an application, and reports each. */
+import { AssertionError } from 'node:assert';
 import { isRedisInstalled } from '../../../test-kit/src/redis-server.ts';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { inParallel } from '../../../test-kit/src/waiting.ts';
@@ -14,11 +15,14 @@ const LOG_EXCERPT = 1_500;
 
 export interface Result {
   readonly name: string;
-  readonly outcome: 'passes' | 'fails' | 'does not apply';
+  /** A case `fails` an assertion. It `breaks` with any other error, as when an instance does not start. */
+  readonly outcome: 'passes' | 'fails' | 'breaks' | 'does not apply';
   /** Its figures, its error, or why it does not apply. */
   readonly details: string;
   readonly tookMs: number;
 }
+
+export const isFailure = ({ outcome }: Result): boolean => outcome === 'fails' || outcome === 'breaks';
 
 interface Run {
   readonly servers: Servers;
@@ -66,7 +70,8 @@ export async function runCases(framework: Framework, run: Run): Promise<{ result
     if (reason !== undefined) return finish('does not apply', reason);
     await one.run(site, rounds).then(
       (figures) => finish('passes', typeof figures === 'string' ? figures : ''),
-      (error: Error) => finish('fails', `${error.message}\n${placesOf(error)}`),
+      (error: Error) =>
+        finish(error instanceof AssertionError ? 'fails' : 'breaks', `${error.message}\n${placesOf(error)}`),
     );
   };
   const wanted = casesOf(framework).filter(({ name }) => names.includes(name));

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -21,7 +22,7 @@ export class Gates implements Disposable {
     const path = `/${crypto.randomUUID()}`;
     const arrived = new Promise<ServerResponse>((resolve) => this.#waiting.set(path, resolve));
     const running = request(`http://127.0.0.1:${(this.#server.address() as AddressInfo).port}${path}`);
-    const passed = running.then(() => Promise.reject(new Error('a request did not wait at its gate')));
+    const passed = running.then(() => assert.fail('a request did not wait at its gate'));
     const response = await Promise.race([arrived, passed]).finally(() => this.#waiting.delete(path));
     try {
       await meanwhile();

@@ -7,36 +7,45 @@ import type { Site } from '../site.ts';
 
 export const [HOME, CAFE] = ['192.0.2.7', '2001:db8::7'];
 
+const [ONE, ALL] = ['SESSION.END', 'SESSION.DELUSER'];
+
+type Ending = readonly [command: string, reason: string];
+
 export async function reasons(site: Site): Promise<void> {
   const [app] = await site.pair();
-  /** The first command that deletes the account's newest record must carry the reason. */
-  const assertReason = async (account: Account, reason: string, end: () => Promise<unknown>): Promise<void> => {
+  /** The first command that deletes the account's newest record must be the specified one, and carry the reason. */
+  const assertReason = async (account: Account, [command, reason]: Ending, end: () => Promise<unknown>) => {
     using watch = site.watch(account, (await site.keys(account)).slice(-1));
     await end();
     const words = watch.commands.find(([name = '']) => /^(DEL|SESSION\.END|SESSION\.DELUSER)$/.test(name)) ?? [];
+    assert.equal(
+      words[0],
+      command,
+      `"${words.join(' ')}" ends a login for the reason ${reason}, instead of ${command}`,
+    );
     assert.equal(words[words.indexOf('REASON') + 1], reason, `"${words.join(' ')}" lacks the reason ${reason}`);
   };
-  const onNewAccount = async (reason: string, end: (browser: Browser, ann: Account) => Promise<unknown>) => {
+  const onNewAccount = async (ending: Ending, end: (browser: Browser, ann: Account) => Promise<unknown>) => {
     const ann = await app.register();
     const browser = await app.addDevice(ann);
-    await assertReason(ann, reason, () => end(browser, ann));
+    await assertReason(ann, ending, () => end(browser, ann));
   };
   const bob = await app.register('bob');
-  await onNewAccount('logout', (browser) => app.call(browser, 'logout'));
-  await onNewAccount('other-device', (browser) => app.call(browser, 'others'));
-  await onNewAccount('other-device', async (browser, ann) => {
+  await onNewAccount([ONE, 'logout'], (browser) => app.call(browser, 'logout'));
+  await onNewAccount([ALL, 'other-device'], (browser) => app.call(browser, 'others'));
+  await onNewAccount([ONE, 'other-device'], async (browser, ann) => {
     const [device] = await app.list(browser);
     await app.call(await app.addDevice(ann), `end/${device?.id}`);
   });
-  await onNewAccount('password-change', (browser) => app.call(browser, 'password/another-secret'));
-  await onNewAccount('password-change', (_, ann) => app.call(new Browser(), `reset/${ann.name}`));
-  await onNewAccount('account-deleted', (_, ann) => app.call(new Browser(), `remove/${ann.name}`));
-  await onNewAccount('replaced', (browser) => app.logIn(bob, {}, browser));
-  await onNewAccount('application', (_, ann) => app.call(new Browser(), `end-all/${ann.id}`));
+  await onNewAccount([ALL, 'password-change'], (browser) => app.call(browser, 'password/another-secret'));
+  await onNewAccount([ALL, 'password-change'], (_, ann) => app.call(new Browser(), `reset/${ann.name}`));
+  await onNewAccount([ALL, 'account-deleted'], (_, ann) => app.call(new Browser(), `remove/${ann.name}`));
+  await onNewAccount([ONE, 'replaced'], (browser) => app.logIn(bob, {}, browser));
+  await onNewAccount([ALL, 'application'], (_, ann) => app.call(new Browser(), `end-all/${ann.id}`));
 
   const [ann, desk] = [await app.register(), await app.addDevice(await app.register('admin'))];
   await app.call(desk, `impersonate/${ann.name}`);
-  await assertReason(ann, 'impersonation-end', () => app.call(desk, 'return'));
+  await assertReason(ann, [ONE, 'impersonation-end'], () => app.call(desk, 'return'));
 }
 
 /** A browser at this address, with another one's cookies. */
