@@ -58,9 +58,9 @@ function workspaceManifests() {
   ].filter((file) => existsSync(join(root, file)));
 }
 
-/** Changes when an install could end differently than the last one did. */
+/** Changes when an install could end differently than the last one did. The native addons serve every version of Node.js. */
 function installFingerprint() {
-  const hash = createHash('sha256').update(process.version).update(process.platform).update(process.arch);
+  const hash = createHash('sha256').update(process.platform).update(process.arch);
   for (const file of ['pnpm-lock.yaml', 'pnpm-workspace.yaml', ...workspaceManifests()]) {
     hash.update(file).update(readFileSync(join(root, file)));
   }

@@ -22,6 +22,8 @@ jobs:
           - { node: "20", command: .ci/run }
           # .ci/run uses a recent release of Node.js 20. This is the oldest supported one.
           - { node: "20.19.0", command: npm test }
+          # .ci/run runs only the long tier on the Node.js of the packages.
+          - { node: "24", command: npm test }
     runs-on: ubuntu-latest
     # The tests install Debian's packages, mount file systems and create network namespaces.
     container:

@@ -1,9 +1,10 @@
 /** How contributors select tests, and which runs fail. */
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { until } from '../../test-kit/src/waiting.ts';
 import { runProgram } from '../src/program.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -12,29 +13,32 @@ const commands = { mocha: 'node_modules/mocha/bin/mocha.js', 'npm test': 'script
 describe('the test runner', () => {
   let clone: string;
 
+  async function write(files: Readonly<Record<string, string>>): Promise<void> {
+    for (const [path, text] of Object.entries(files)) {
+      await mkdir(dirname(join(clone, path)), { recursive: true });
+      await writeFile(join(clone, path), text);
+    }
+  }
+
   before(async () => {
     clone = await mkdtemp(join(tmpdir(), 'holdfast-runner-'));
-    const files = {
+    await write({
       'packages/tables/test/quick.test.ts': "// Tier: short\nit('quick', () => {});",
       'packages/tables/test/deep/slow.test.ts': "it('slow', () => {});",
       'packages/tables/test/helper.ts': "throw new Error('a helper is no test');",
       'packages/tables/src/index.ts': '',
       'packages/client/test/unmarked.test.ts': "it('of another package', () => {});",
+      'packages/client/test/rare.test.ts': '// Tier: release',
       'new-folder/first.test.ts': "it('in a new folder', () => {});",
-    };
-    for (const [path, text] of Object.entries(files)) {
-      await mkdir(dirname(join(clone, path)), { recursive: true });
-      await writeFile(join(clone, path), text);
-    }
+    });
     await mkdir(join(clone, 'packages/tables/node_modules'));
     await symlink(join(clone, 'packages/client'), join(clone, 'packages/tables/node_modules/client'));
   });
   after(() => rm(clone, { recursive: true, force: true }));
 
-  /** Runs without the variable that would add its counts to those of the run that this test is part of. */
   async function run(script: string, path: string, ...options: string[]): Promise<[number | null, string]> {
     const words = [process.execPath, script, join(clone, path), '--dry-run', ...options];
-    const { code, stdout, stderr } = await runProgram(['env', '-u', 'HOLDFAST_TEST_COUNTS', ...words], { cwd: root });
+    const { code, stdout, stderr } = await runProgram(words, { cwd: root });
     return [code, /^error: .*/im.exec(stderr)?.[0] ?? /^\d+ passed/m.exec(stdout)?.[0] ?? stdout + stderr];
   }
 
@@ -57,24 +61,58 @@ describe('the test runner', () => {
   });
 
   it('npm test selects a package for logins by its folder', async () => {
-    const words = [process.execPath, commands['npm test'], 'integrations/rails', '--dry-run'];
-    const { stdout } = await runProgram(words, { cwd: root });
-    assert.match(stdout, /Rails.* passes the conformance test/);
-    assert.doesNotMatch(stdout, /Django/);
+    const words = [process.execPath, commands['npm test'], 'integrations/php/laravel', '--list'];
+    assert.equal((await runProgram(words, { cwd: root })).stdout, 'e2e/test/logins/php.test.ts\n');
   });
 
-  it('npm test counts a run that aborts as a failure', async () => {
-    const script = join(clone, 'aborts.cjs');
-    await writeFile(script, "process.kill(process.pid, 'SIGABRT');");
-    const words = [process.execPath, commands['npm test'], join(clone, 'new-folder'), '--require', script];
-    const { code, stdout } = await runProgram(['sh', '-c', 'ulimit -c 0; exec "$@"', 'sh', ...words], { cwd: root });
-    assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '0 passed, 1 failed, 0 skipped']);
+  it('npm test names each file that crashes, hangs or cannot be loaded, ends what a hung one has started, and goes on', async () => {
+    const pidFile = join(clone, 'pid');
+    await write({
+      'broken/aborts.test.ts': "it('aborts', () => process.kill(process.pid, 'SIGKILL'));",
+      'broken/exits.test.ts': "it('exits', () => process.exit(0));",
+      'broken/hangs.test.ts': `import { spawn } from 'node:child_process';
+        import { writeFileSync } from 'node:fs';
+        writeFileSync('${pidFile}', String(spawn('sleep', ['300']).pid));
+        it('spins', () => { for (;;); }).timeout(1);`,
+      'broken/invalid.test.ts': "throw new Error('no such module');",
+      'broken/rejects.test.ts': "it('rejects', () => void Promise.reject(new Error('lost')));",
+      'broken/works.test.ts': "it('works', () => {}); it.skip('waits');",
+    });
+    const { code, stdout } = await runProgram([process.execPath, commands['npm test'], join(clone, 'broken')], {
+      cwd: root,
+    });
+    assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '2 passed, 5 failed, 1 skipped']);
+    assert.deepEqual([...stdout.matchAll(/^FAILED: .*broken\/(.*)/gm)].map(([, failure]) => failure).sort(), [
+      'aborts.test.ts: crashed with SIGKILL in: aborts',
+      'exits.test.ts: crashed with exit code 0 in: exits',
+      'hangs.test.ts: hung in: spins',
+      'invalid.test.ts: could not be loaded',
+      'rejects.test.ts: "after all" hook: afterAll for "rejects"',
+    ]);
+    const stateOfSleep = ['ps', '-o', 'stat=', '-p', await readFile(pidFile, 'utf8')];
+    await until(
+      'the child has ended',
+      async () => /^(Z|$)/.test((await runProgram(stateOfSleep)).stdout.trim()),
+      60_000,
+    );
+  });
+
+  it('starts the longest files first, and records durations', async () => {
+    const { longestFirst, recordDurations } = await import(join(root, 'scripts/test-durations.mjs'));
+    const [quick, slow, unknown] = ['packages/tables/test/quick.test.ts', 'new-folder/first.test.ts', 'new.test.ts'];
+    await write({ 'scripts/test-durations.json': JSON.stringify({ [quick]: 1, [slow]: 2, 'deleted.test.ts': 5 }) });
+    recordDurations(clone, [{ name: slow, seconds: 59.7 }]);
+    assert.deepEqual(JSON.parse(await readFile(join(clone, 'scripts/test-durations.json'), 'utf8')), {
+      [quick]: 1,
+      [slow]: 60,
+    });
+    assert.deepEqual(longestFirst(clone, [quick, unknown, slow]), [slow, unknown, quick]);
   });
 
   it('fails a run with an unhandled rejection, and names its test', async () => {
     const file = join(clone, 'rejects.cjs');
     await writeFile(file, "it('rejects', () => void Promise.reject(new Error('lost')));");
-    const words = ['env', '-u', 'HOLDFAST_TEST_COUNTS', process.execPath, commands.mocha, file];
+    const words = [process.execPath, commands.mocha, file];
     const { code, stdout } = await runProgram(words, { cwd: root });
     assert.deepEqual([code, stdout.trimEnd().split('\n').at(-1)], [1, '1 passed, 1 failed, 0 skipped']);
     assert.match(stdout, /after "rejects": Error: lost/);
@@ -87,14 +125,14 @@ describe('the test runner', () => {
     assert.deepEqual(selectionOf(['--bail', 'e2e', '-t', '5']), { paths: ['e2e'], isSearch: false });
   });
 
-  it('puts a marked file in the short tier, and every other file in the long tier, whatever its folder', async () => {
-    const { filesOfRuns } = await import(join(root, 'scripts/test-runs.mjs'));
-    const { short, long } = filesOfRuns(clone);
-    assert.deepEqual(Object.values(short).flat(), ['packages/tables/test/quick.test.ts']);
-    assert.deepEqual(Object.values(long).flat().sort(), [
-      'new-folder/first.test.ts',
-      'packages/client/test/unmarked.test.ts',
-      'packages/tables/test/deep/slow.test.ts',
-    ]);
+  it('puts a marked file in its tier, and every other file in the long tier, whatever its folder', async () => {
+    const { filesOfTiers } = await import(join(root, 'scripts/test-tiers.mjs'));
+    assert.deepEqual(filesOfTiers(join(clone, 'packages')), {
+      short: ['tables/test/quick.test.ts'],
+      long: ['client/test/unmarked.test.ts', 'tables/test/deep/slow.test.ts'],
+      release: ['client/test/rare.test.ts'],
+    });
+    await write({ 'mistyped/one.test.ts': '// Tier: shrot' });
+    assert.throws(() => filesOfTiers(join(clone, 'mistyped')), /one.test.ts names the tier "shrot"/);
   });
 });

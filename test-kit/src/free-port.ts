@@ -6,7 +6,7 @@ import { randomInt } from 'node:crypto';
 import { createServer } from 'node:net';
 
 const LOWEST = 12_000;
-/** A port looks free while its node starts or is down, so `scripts/test.mjs` gives simultaneous runs disjoint ranges. */
+/** A port looks free while its node starts or is down, so `scripts/test-queue.mjs` gives its lanes disjoint ranges. */
 const [range = 0, ranges = 1] = process.env.HOLDFAST_TEST_PORT_RANGE?.split('/').map(Number) ?? [];
 const PORTS = Math.floor(10_000 / ranges);
 

@@ -1,30 +1,23 @@
 /** The quick cases of the conformance test, for each package. `npm run prove -- logins` runs all cases, and more rounds. */
 import assert from 'node:assert/strict';
-import { skip } from '../../test-kit/src/skip.ts';
-import { casesOf, quickCasesOf } from '../src/logins/cases/index.ts';
-import { rules } from '../src/logins/framework.ts';
-import { frameworks } from '../src/logins/frameworks/index.ts';
-import { runCases } from '../src/logins/runner.ts';
-import { Servers } from '../src/logins/servers.ts';
-import { editedFiles, inClone } from '../src/logins/workspace.ts';
+import { skip } from '../../../test-kit/src/skip.ts';
+import { casesOf, quickCasesOf, type Variant } from '../../src/logins/cases/index.ts';
+import { rules } from '../../src/logins/framework.ts';
+import { isFailure, runCases } from '../../src/logins/runner.ts';
+import { Servers } from '../../src/logins/servers.ts';
+import { editedFiles, inClone } from '../../src/logins/workspace.ts';
 
 const ROUNDS = 4;
 
-/** `npm test -- integrations/FOLDER` selects the packages in that folder, or the package that contains it. */
-function isSelected(source: string): boolean {
-  const folders = process.env.HOLDFAST_TEST_INTEGRATIONS;
-  return !folders || folders.split(',').some((folder) => source.startsWith(folder) || folder.startsWith(source));
-}
-
-describe('the packages for logins', function () {
+/** Defines the tests of these variants. Call it where the suite is defined. */
+export function testPackages(suite: Mocha.Suite, variants: Readonly<Record<string, Variant>>): void {
   // The first run installs toolchains.
-  this.timeout(1_200_000);
+  suite.timeout(1_200_000);
   let servers: Promise<Servers> | undefined;
   after(async () => (await servers)?.[Symbol.asyncDispose]());
 
   const linters = new Set<unknown>([undefined]);
-  for (const [name, framework] of Object.entries(frameworks)) {
-    if (!isSelected(framework.source)) continue;
+  for (const [name, framework] of Object.entries(variants)) {
     const install = async (context: Mocha.Context): Promise<void> => {
       if (process.platform !== 'linux') skip(context, 'the proxies need further loopback addresses');
       const reason = await framework.install?.();
@@ -66,11 +59,9 @@ describe('the packages for logins', function () {
           names: quickCasesOf(framework),
           rounds: ROUNDS,
         });
-        const failures = results
-          .filter(({ outcome }) => outcome === 'fails')
-          .map((one) => `${one.name}: ${one.details}`);
+        const failures = results.filter(isFailure).map((one) => `${one.name}: ${one.details}`);
         assert.ok(failures.length === 0, [...failures, logs].join('\n'));
       });
     }
   }
-});
+}
