@@ -1,11 +1,13 @@
-// npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --matrix | --all | --smoke | --release [OPTIONS]
+// npm run prove -- NAME [ARGUMENTS | --smoke] [--proxy] | --list | --matrix | --all | --smoke | --release | --verdict
 import { catalog, smokeSteps } from './stress-tests/catalog.ts';
 import { runSequence, runSource } from './stress-tests/sequence.ts';
 import type { SizedStressTest } from './stress-tests/stress-test.ts';
 
 function usage(): number {
   console.error(`usage: npm run prove -- NAME [SIZE | --smoke] [--proxy] | --list | --all | --smoke
-       npm run prove -- --release [--previous DIR] [--runtime NODE] [--suites DIR] [--lab LAB] [--only NAME,...]
+       npm run prove -- --release [--only NAME,...] [--minutes N] [--lanes N] [--records DIR]
+                                  [--runtime NODE] [--suites DIR] [--lab LAB]
+       npm run prove -- --verdict [--only NAME,...] [--records DIR]
   NAME  one of ${Object.keys(catalog).join(', ')}
   SIZE  a positive integer; --list explains it for each stress test`);
   return 2;
@@ -63,7 +65,10 @@ async function main([name = '', ...given]: readonly string[]): Promise<number> {
   if (name === '--matrix' && given.length === 0) return matrix();
   if (name === '--all' && given.length === 0) return runAll();
   if (name === '--smoke' && given.length === 0) return runSequence(smokeSteps);
-  if (name === '--release') return runSource('e2e/src/stress-tests/release-main.ts', given);
+  if (name === '--release' || name === '--verdict') {
+    const { runCheck } = await import('./release-check/check.ts');
+    return runCheck((await import('./release-check/release.ts')).releaseCheck, [name, ...given]);
+  }
   const stressTest = Object.hasOwn(catalog, name) ? catalog[name] : undefined;
   if (stressTest === undefined) return usage();
   if (given.includes('--proxy')) {

@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { hasHistory } from '../../packages/sessions/test/previous-release.ts';
+import { skip } from '../../test-kit/src/skip.ts';
 import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
+import { Tree } from '../src/release-check/inputs.ts';
+import { machineFor, root } from '../src/release-check/machine.ts';
 import { catalog } from '../src/stress-tests/catalog.ts';
 import { EXIT_SKIPPED } from '../src/stress-tests/criteria.ts';
 import { releaseSteps } from '../src/stress-tests/release-steps.ts';
@@ -13,6 +17,7 @@ const prove = (...args: string[]) =>
   spawnSync(process.execPath, [...process.execArgv, main, ...args], {
     encoding: 'utf8',
   });
+const stepOf = (first: string) => releaseSteps.find(({ name }) => name.split(' ')[0] === first) ?? assert.fail(first);
 
 describe('npm run prove', function () {
   this.timeout(120_000);
@@ -61,33 +66,43 @@ describe('npm run prove', function () {
   });
 
   it('runs every stress test in the release check', () => {
-    const steps = releaseSteps({ previous: 'previous', runtime: 'node', suites: 'suites', lab: 'lab' });
-    assert.deepEqual([...new Set(steps.map(([name]) => name))].sort(), Object.keys(catalog).sort());
+    const names = releaseSteps.map(({ name }) => name);
+    assert.equal(new Set(names).size, names.length);
+    assert.deepEqual(
+      Object.keys(catalog).filter((test) => !names.some((name) => name.split(' ')[0] === test)),
+      [],
+    );
   });
 
-  it('reports all that a release check lacks, and starts nothing', () => {
-    const args = [
-      ...process.execArgv,
-      main,
-      '--release',
-      '--previous',
-      '/absent',
-      '--runtime',
-      '/absent/node',
-      '--suites',
-      '/absent',
-      '--lab',
-      '/absent',
-    ];
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, {
-      encoding: 'utf8',
-      env: { ...process.env, PATH: '/absent' },
-    });
-    assert.deepEqual([status, stdout], [2, '']);
-    assert.match(
-      stderr,
-      /micromamba is not on the PATH.*nft is missing.*not a built clone.*lacks connect-redis.*not a lab.*--runtime/s,
-    );
+  it('names what a step of the release check lacks, and lets the others run', async () => {
+    const { lackOf } = await machineFor([], () => '/absent');
+    const lack = (name: string) => lackOf(stepOf(name)) ?? 'nothing';
+    assert.match(lack('debian-package'), /--runtime/);
+    assert.match(lack('redis-suites'), /lacks connect-redis/);
+    assert.match(lack('compose'), /not a lab/);
+    assert.equal(lack('kills'), 'nothing');
+  });
+
+  it('finds the files that the steps of the release check read, and leaves out unrelated ones', function () {
+    if (!hasHistory()) skip(this, 'needs the Git history');
+    const tree = new Tree(root);
+    const inputs = new Map(releaseSteps.map((step) => [step, tree.keyed(step).inputs]));
+    const readersOf = (path: string): string =>
+      ['ci', 'seeds', 'kills', 'logouts', 'promises', 'kubernetes']
+        .filter((name) => inputs.get(stepOf(name))?.has(path))
+        .join(' ');
+    const expected = {
+      'packages/raft/src/index.ts': 'ci seeds kills logouts promises kubernetes',
+      'pnpm-lock.yaml': 'ci seeds kills logouts promises kubernetes',
+      'packages/simulation/src/simulation.ts': 'ci seeds',
+      'e2e/src/kills/runner.ts': 'ci kills',
+      'e2e/src/logouts/programs/scs.go': 'ci logouts',
+      'integrations/python/pyproject.toml': 'ci logouts promises',
+      'docs/using/frameworks/scs.md': 'ci logouts kubernetes',
+      'e2e/test/prove.test.ts': 'ci',
+      'CHANGELOG.md': 'ci',
+    };
+    assert.deepEqual(Object.fromEntries(Object.keys(expected).map((path) => [path, readersOf(path)])), expected);
   });
 
   it('runs every step of a sequence, which fails if one fails or is skipped', () => {

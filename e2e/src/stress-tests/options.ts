@@ -13,10 +13,11 @@ function refuse(problem: string): never {
 export function integerOptions<Integer extends string, List extends string = never>(
   defaults: Readonly<Record<Integer, number>>,
   lists: readonly List[] = [],
+  args: string[] = process.argv.slice(2),
 ): Record<Integer, number> & Partial<Record<List, string>> {
   const names = [...Object.keys(defaults), ...lists];
   const options = Object.fromEntries(names.map((name) => [name, { type: 'string' } as const]));
-  const { values, positionals } = parseArgs({ options, strict: false });
+  const { values, positionals } = parseArgs({ args, options, strict: false });
   const isKnown = ([name, value]: [string, unknown]) => names.includes(name) && typeof value === 'string';
   if (positionals.length > 0 || !Object.entries(values).every(isKnown))
     refuse(`the options are --${names.join(', --')}, each with a value`);

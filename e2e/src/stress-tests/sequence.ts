@@ -10,7 +10,7 @@ export function runSource(program: string, args: readonly string[]): number {
 }
 
 /** @param words the arguments of `npm run prove` @returns its exit code */
-export function runStep(words: readonly string[]): number {
+function runStep(words: readonly string[]): number {
   return runSource('e2e/src/prove.ts', words);
 }
 

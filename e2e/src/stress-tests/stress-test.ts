@@ -7,7 +7,7 @@ interface Description {
   readonly minutes: number;
   /**
    * The arguments of a short run, which `--smoke` makes. They are empty if the test has only one size. The release check
-   * makes every such run, so a test needs them unless it is in `release-steps.ts` or `requires` an argument.
+   * makes that run unless the test is in `release-steps.ts`, so every other test needs them.
    */
   readonly smoke?: string;
   /** With `--proxy`, its Redis clients connect through `holdfast proxy`. See `redis-route.ts`. */
