@@ -10,12 +10,12 @@ import { Holdfast } from '../src/logouts/stores.ts';
 describe('Express under a policy', function () {
   this.timeout(240_000);
 
-  it('keeps users logged out, everywhere, although running requests save their sessions', async function () {
+  it('keeps users logged out, although running requests save their sessions', async function () {
     if (process.platform !== 'linux') skip(this, 'the proxies need further loopback addresses');
     await using directory = await temporaryDirectory();
     await using store = await Holdfast.start(1);
     using gates = await Gates.start();
-    const scenarios: Scenario[] = ['control', 'refreshes', 'races', 'users'];
+    const scenarios: Scenario[] = ['control', 'refreshes', 'races'];
     const passed: Scenario[] = [];
     await runScenarios(frameworks.Express, {
       store,

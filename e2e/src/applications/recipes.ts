@@ -67,13 +67,6 @@ export const blockNames: ReadonlySet<string> = new Set(
   [...plain, ...workarounds, ...clusterMode].map(({ name }) => name),
 );
 
-const released = blocksOf('e2e/src/logouts/recipes-0.9.0.md');
-
-/** Like `recipe`, but as applications copied the blocks from 0.9.0, which had recipes for users in place of packages. */
-export function releasedRecipe(names: readonly string[]): string {
-  return names.map((name) => released.find((block) => block.name === name)?.code ?? recipe([name], 'proxy')).join('\n');
-}
-
 /** The code blocks with these names, joined. The route's own blocks replace the plain blocks of the same name. */
 export function recipe(names: readonly string[], route: Route): string {
   const { label }: { readonly front: string; readonly label?: string } = routes[route];

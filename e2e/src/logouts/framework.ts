@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Application } from '../applications/application.ts';
 import type { Need } from '../applications/install.ts';
-import { movedTo, type Replacements, recipe, releasedRecipe, replaced } from '../applications/recipes.ts';
+import { movedTo, type Replacements, recipe, replaced } from '../applications/recipes.ts';
 import { plainSite, type Site } from '../applications/site.ts';
 import type { Stack } from '../applications/stacks.ts';
 import type { Gates } from './gates.ts';
@@ -20,19 +20,6 @@ export interface Framework {
   readonly policy: string;
   readonly files: Files;
   readonly replacements?: Replacements;
-  /** The recipe of 0.9.0 that ties sessions to users. With it, all blocks come from `recipes-0.9.0.md`. */
-  readonly users?: {
-    /** Appended to files of the same name. */
-    readonly files: Files;
-    /** What the manual says in prose. */
-    readonly replacements?: Replacements;
-    /** Adds a limit of two devices. */
-    readonly limit: Replacements;
-    /** A running request that changes the session's ID cannot carry the login past a deletion. */
-    readonly hasNoWindow?: boolean;
-    /** The end of an outage can log a user out, which only the framework's package prevents. */
-    readonly logsOutAfterOutage?: boolean;
-  };
   /** @param sibling the directory of the first instance, when the second is prepared */
   readonly prepare?: (directory: string, sibling: string | undefined) => Promise<void>;
   readonly command: Stack['command'];
@@ -46,26 +33,15 @@ export interface Framework {
   readonly checkOtherKeys?: (pair: Pair) => Promise<void>;
 }
 
-/** How much of the framework's page an application follows. Each includes the one before it. */
-export type Extent = 'logouts' | 'users' | 'limit';
-
-export function blocksOf({ policy, files, users }: Framework): string[] {
-  return [policy, ...Object.values(files).flat(), ...Object.values(users?.files ?? {}).flat()];
+export function blocksOf({ policy, files }: Framework): string[] {
+  return [policy, ...Object.values(files).flat()];
 }
 
-function sourcesOf(
-  { files, replacements, users }: Framework,
-  extent: Extent,
-  setting: Replacements,
-): Map<string, string> {
-  const added = extent === 'logouts' ? undefined : users;
+function sourcesOf({ files, replacements }: Framework, setting: Replacements): Map<string, string> {
   const sources = new Map<string, string>();
-  for (const file of Object.keys({ ...files, ...added?.files })) {
-    const names = [...(files[file] ?? []), ...(added?.files[file] ?? [])];
-    const code = added === undefined ? recipe(names, 'proxy') : releasedRecipe(names);
-    const changes = { ...setting, ...replacements, ...added?.replacements, ...(extent === 'limit' && added?.limit) };
-    const opening = { php: '<?php\n', java: 'package shop;\n' }[file.split('.').at(-1) ?? ''] ?? '';
-    sources.set(file, opening + replaced(code, changes));
+  for (const [file, names] of Object.entries(files)) {
+    const opening = file.endsWith('.php') ? '<?php\n' : '';
+    sources.set(file, opening + replaced(recipe(names, 'proxy'), { ...setting, ...replacements }));
   }
   return sources;
 }
@@ -83,7 +59,6 @@ export interface RunningPair extends Pair, AsyncDisposable {
 /** Starts an instance on each of the store's addresses. */
 export async function startPair(
   framework: Framework,
-  extent: Extent,
   { hosts, token }: Store,
   gates: Gates,
   directory: string,
@@ -95,7 +70,7 @@ export async function startPair(
   };
   try {
     for (const host of hosts) {
-      const sources = sourcesOf(framework, extent, { ...movedTo(host), TOKEN: token });
+      const sources = sourcesOf(framework, { ...movedTo(host), TOKEN: token });
       assert.ok([...sources.values()].join().includes(host), 'the recipe would connect to another server');
       const write = async (own: string): Promise<void> => {
         for (const [file, code] of sources) {

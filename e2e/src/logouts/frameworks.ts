@@ -1,6 +1,5 @@
 /** Applications with real logins, and the parts of the manual that each follows. */
 
-import { existsSync } from 'node:fs';
 import { appendFile, copyFile, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -26,7 +25,6 @@ const express: Framework = {
   needs: [],
   policy: 'express-policy',
   files: { 'recipe.mjs': ['node-redis', 'express'] },
-  users: { files: { 'recipe.mjs': ['express-users'] }, limit: { 'id, user)': "id, user, 'LIMIT', 2)" } },
   async prepare(directory) {
     await rm(join(directory, 'node_modules'));
     await symlink(fileURLToPath(new URL('../../node_modules', import.meta.url)), join(directory, 'node_modules'));
@@ -55,17 +53,9 @@ const spring = (...blocks: string[]): Framework => ({
   needs: [],
   policy: 'spring-policy',
   files: { 'application.properties': ['spring', ...blocks] },
-  users: {
-    files: { 'SessionUsers.java': ['spring-users'] },
-    limit: { 'getId(), user)': 'getId(), user, "LIMIT", "2")' },
-    hasNoWindow: true,
-  },
   async prepare(directory, sibling) {
     if (sibling !== undefined) return symlink(join(sibling, 'classes'), join(directory, 'classes'));
-    const users = existsSync(join(directory, 'SessionUsers.java'))
-      ? ['SessionUsers.java', program('Devices.java')]
-      : [];
-    await compileSpringShop(directory, users);
+    await compileSpringShop(directory);
   },
   command: (port) => [...springShop('classes'), `--server.port=${port}`],
   shop: (origin) => ({
@@ -82,11 +72,6 @@ export const frameworks = {
     policy: 'express-policy',
     files: { 'recipe.mjs': ['ioredis', 'express'] },
     replacements: { "'connect-redis'": "'connect-redis8'", "'ioredis'": "'ioredis6'" },
-    users: {
-      files: { 'recipe.mjs': ['express-users'] },
-      replacements: { 'sendCommand(command.map(String))': 'call(...command)' },
-      limit: { 'id, user)': "id, user, 'LIMIT', 2)" },
-    },
     command: () => ['env', 'LIFETIME_S=', process.execPath, expressProgram],
     loses: ['slow write', 'old ID', 'busy'],
   },
@@ -94,7 +79,6 @@ export const frameworks = {
     needs: ['python'],
     policy: 'django-policy',
     files: { 'recipe.py': ['django'] },
-    users: { files: { 'session_users.py': ['django-users'] }, limit: { 'key, user)': 'key, user, "LIMIT", 2)' } },
     command: () => pythonShop('django'),
     loses: ['busy'],
     checkOtherKeys: checkLocksAndCache,
@@ -103,18 +87,11 @@ export const frameworks = {
     needs: ['python'],
     policy: 'flask-policy',
     files: { 'recipe.py': ['flask-client', 'flask', 'flask-logouts'] },
-    users: { files: { 'recipe.py': ['flask-users'] }, limit: { '", user)': '", user, "LIMIT", 2)' } },
     command: () => pythonShop('flask'),
     loses: everyRace,
     checkOtherKeys: checkLocksAndCache,
   },
-  Rails: {
-    ...rails('rails'),
-    users: {
-      files: { 'config/initializers/session_users.rb': ['rails-users'] },
-      limit: { '", user)': '", user, "LIMIT", 2)' },
-    },
-  },
+  Rails: rails('rails'),
   // It checks that a session exists before it saves it, so only a busy loop can win, and rarely.
   'Rails on its cache store': { ...rails('rails-cache'), loses: [] },
   Rack: {
@@ -129,14 +106,6 @@ export const frameworks = {
     needs: [],
     policy: 'laravel-policy',
     files: { '.env': ['laravel', 'laravel-logouts'], 'store.txt': ['laravel-store'] },
-    users: {
-      files: {
-        'users.php': ['laravel-users'],
-        'register.php': ['laravel-register'],
-        'boot.php': ['laravel-boot', 'laravel-users-boot'],
-      },
-      limit: { 'key(), $user)': "key(), $user, 'LIMIT', 2)" },
-    },
     prepare: (directory) => prepareWithoutLogins('laravel', directory),
     command: (port) => phpApplication('laravel', port),
     loses: everyRace,
@@ -146,12 +115,6 @@ export const frameworks = {
     needs: [],
     policy: 'symfony-policy',
     files: { 'holdfast.yaml': ['symfony'] },
-    users: {
-      files: { 'users.php': ['symfony-users'], 'handler.php': ['symfony-handler'], 'front.php': ['symfony-front'] },
-      replacements: { 'App\\CheckedSessionHandler': 'App\\UserSessionHandler' },
-      limit: { 'session_id(), $user)': "session_id(), $user, 'LIMIT', 2)" },
-      logsOutAfterOutage: true,
-    },
     prepare: (directory) => prepareWithoutLogins('symfony', directory),
     command: (port) => phpApplication('symfony', port),
     loses: ['slow write', 'old ID', 'busy'],

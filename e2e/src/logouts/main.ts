@@ -1,4 +1,4 @@
-// npm run prove -- logouts [--only Django,Spring] [--scenarios races,users] [--rounds 100] [--store valkey]
+// npm run prove -- logouts [--only Django,Spring] [--scenarios races,outage] [--rounds 100] [--store valkey]
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';

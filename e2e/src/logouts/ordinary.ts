@@ -83,7 +83,7 @@ export async function checkSpringIndex({ first, second }: Pair): Promise<void> {
   }
 }
 
-/** What a recipe adds for its policy and its users must log nobody out in an outage. */
+/** What a recipe adds for its policy must log nobody out in an outage. */
 export async function checkOutage({ first, second }: Pair, store: Holdfast): Promise<void> {
   const jars = [await logIn(first), await logIn(second)] as const;
   let requests: Promise<unknown> | undefined;

@@ -23,13 +23,13 @@ export async function logIn(shop: Shop, user = newUser()): Promise<CookieJar> {
 }
 
 /** Whether either instance accepts a copy of the cookies. */
-export async function isLoggedIn({ first, second }: Pair, jar: CookieJar): Promise<boolean> {
+async function isLoggedIn({ first, second }: Pair, jar: CookieJar): Promise<boolean> {
   const pages = await Promise.all([first, second].map((shop) => shop.read(new CookieJar(jar))));
   return pages.some(({ user }) => user);
 }
 
 /** Runs `meanwhile` beside one loop of saves on each of the shops, once each loop has saved the session. */
-export async function besideLoops(
+async function besideLoops(
   shops: readonly Shop[],
   jar: CookieJar,
   meanwhile: () => Promise<unknown>,

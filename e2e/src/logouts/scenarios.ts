@@ -2,25 +2,14 @@
 import assert from 'node:assert/strict';
 import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { recipe } from '../applications/recipes.ts';
-import { type Extent, type Framework, type RunningPair, startPair } from './framework.ts';
+import { type Framework, startPair } from './framework.ts';
 import type { Gates } from './gates.ts';
 import { checkOrdinaryUse, checkOutage } from './ordinary.ts';
 import { type Pair, type Race, races } from './races.ts';
 import { countSkips } from './refreshes.ts';
 import { Holdfast, type Store } from './stores.ts';
-import {
-  checkOlderSession,
-  checkOtherDevices,
-  checkReturningDevice,
-  checkStolenCookie,
-  DEVICES_MAX,
-  hasWindow,
-  raceLogins,
-  survivesDeletion,
-  writesPerPage,
-} from './users.ts';
 
-export const scenarios = ['control', 'refreshes', 'ordinary', 'races', 'failover', 'users', 'outage', 'limit'] as const;
+export const scenarios = ['control', 'refreshes', 'ordinary', 'races', 'failover', 'outage'] as const;
 export type Scenario = (typeof scenarios)[number];
 
 /** Fewer than a PHP server's workers, of which each held request occupies one. */
@@ -116,65 +105,24 @@ async function failover(pair: Pair, framework: Framework, rounds: number, store:
   return `none undone: ${figures.join(', ')}`;
 }
 
-async function users(pair: Pair, framework: Framework, rounds: number, store: Holdfast): Promise<string> {
-  await checkStolenCookie(pair);
-  // The command is slow to start, so the other rounds send its request directly.
-  const logOut = (index: number) => (user: string) =>
-    index === 0 ? store.cluster.run('delete', '--user', user) : store.client.deleteByUser(user);
-  const survived = await count(framework, rounds, (index) => survivesDeletion(pair, logOut(index)));
-  assert.equal(survived, 0, `a cookie worked after ${survived} of ${rounds} deletions by user`);
-  await checkOtherDevices(pair);
-  await checkOlderSession(pair, store);
-  const isOpen = await hasWindow(pair, store);
-  assert.equal(isOpen, !framework.users?.hasNoWindow, 'the manual is wrong about a running change of the ID');
-  return `no cookie works after ${rounds} deletions; a running change of the ID ${isOpen ? 'needs a second one' : 'fails'}`;
-}
-
-async function limit(pair: Pair, logins: number): Promise<string> {
-  await checkReturningDevice(pair);
-  const counts = await raceLogins(pair, logins);
-  assert.deepEqual(new Set(counts), new Set([DEVICES_MAX]), `usable sessions after each wave: ${counts}`);
-  return `${DEVICES_MAX} sessions are usable after ${logins} racing logins`;
-}
-
 export async function runScenarios(framework: Framework, run: Run): Promise<void> {
   const { store, gates, directory, rounds, report } = run;
   const wants = (...some: Scenario[]): boolean => some.some((one) => run.scenarios.includes(one));
-  const start = (extent: Extent) => startPair(framework, extent, store, gates, directory);
-  const step = async (scenario: Scenario, pair: RunningPair, work: () => Promise<string>): Promise<void> => {
+  await using pair = await startPair(framework, store, gates, directory);
+  const step = async (scenario: Scenario, work: () => Promise<string>): Promise<void> => {
     if (!wants(scenario)) return;
     const output = () => pair.applications.map((application) => application.output.slice(-1_500)).join('\n');
     report(scenario, await work().catch((cause) => new Error(`${cause.stack}\n${output()}`)));
   };
 
-  await using pair = await start('logouts');
   const isHoldfast = store instanceof Holdfast;
-  await step('control', pair, () => control(pair, framework, isHoldfast ? Math.min(rounds, 10) : rounds));
+  await step('control', () => control(pair, framework, isHoldfast ? Math.min(rounds, 10) : rounds));
   if (!isHoldfast || !wants(...scenarios.slice(1))) return;
   const line = recipe([framework.policy], 'proxy');
-  await step('refreshes', pair, () => countSkips(pair, store, line, rounds * PAGE_MS_PER_ROUND));
+  await step('refreshes', () => countSkips(pair, store, line, rounds * PAGE_MS_PER_ROUND));
   await using policy = await store.setPolicy(line);
-  const ordinary = (some: Pair) =>
-    checkOrdinaryUse(some, framework, store, policy.pattern).then(() => 'nothing breaks');
-  const outage = (some: Pair) => checkOutage(some, store).then(() => 'nobody is logged out');
-  await step('ordinary', pair, () => ordinary(pair));
-  await step('races', pair, () => finalLogouts(pair, framework, rounds));
-  await step('failover', pair, () => failover(pair, framework, rounds, store));
-  if (framework.users === undefined) return await step('outage', pair, () => outage(pair));
-
-  if (wants('users', 'outage')) {
-    const writes = await writesPerPage(pair, store);
-    await using withUsers = await start('users');
-    await step('users', withUsers, async () => {
-      assert.ok((await writesPerPage(withUsers, store)) <= writes, 'the recipe costs a page a further write');
-      await ordinary(withUsers);
-      return users(withUsers, framework, rounds, store);
-    });
-    const inOutage = framework.users.logsOutAfterOutage ? pair : withUsers;
-    await step('outage', inOutage, () => outage(inOutage));
-  }
-  if (wants('limit')) {
-    await using limited = await start('limit');
-    await step('limit', limited, () => limit(limited, 2 * rounds));
-  }
+  await step('ordinary', () => checkOrdinaryUse(pair, framework, store, policy.pattern).then(() => 'nothing breaks'));
+  await step('races', () => finalLogouts(pair, framework, rounds));
+  await step('failover', () => failover(pair, framework, rounds, store));
+  await step('outage', () => checkOutage(pair, store).then(() => 'nobody is logged out'));
 }

@@ -1,6 +1,5 @@
 /** What the descriptions of Laravel and Symfony share. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { appendFile, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -70,13 +69,9 @@ export async function requirePackage(
   await composer('require', '--no-audit', ...wanted);
 }
 
-/**
- * Prepares an instance for the tests of failovers and policies, in which the package only handles sessions. An instance with 0.9.0's
- * recipe gets no package.
- */
+/** Prepares an instance for the tests of failovers and policies, in which the package only handles sessions. */
 export async function prepareWithoutLogins(name: PhpFramework, directory: string): Promise<void> {
   if (name === 'laravel') await appendFile(join(directory, '../laravel.sqlite'), '');
-  if (existsSync(join(directory, 'users.php'))) return assert.equal(await stablePhp.install(), undefined);
   await requirePackage(name, directory);
   if (name === 'laravel') await appendFile(join(directory, '.env'), '\nHOLDFAST_LOGINS=false\n');
   else await writeFile(join(directory, 'settings.yaml'), 'holdfast: { logins: false }');

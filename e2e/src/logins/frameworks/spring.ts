@@ -80,9 +80,9 @@ async function install(boot: Boot): Promise<string | undefined> {
 export const installSpring = (): Promise<string | undefined> => install(CURRENT);
 
 /** Compiles the application into `classes`, without the starter, for the tests of failovers and policies. */
-export async function compileSpringShop(directory: string, moreSources: readonly string[] = []): Promise<void> {
+export async function compileSpringShop(directory: string): Promise<void> {
   assert.equal(await installSpring(), undefined);
-  const sources = [springProgram, join(dirname(springProgram), 'FailoverRoutes.java'), ...moreSources];
+  const sources = [springProgram, join(dirname(springProgram), 'FailoverRoutes.java')];
   await new Program([...javac('classes'), ...sources], { cwd: directory }).succeeded();
 }
 

@@ -21,7 +21,6 @@ env = os.environ.get
 shared, has_allauth, is_asgi = env("SHARED"), bool(env("ALLAUTH")), bool(env("ASGI"))
 BACKEND = "django.contrib.auth.backends.ModelBackend" if shared else f"{__name__}.UnsavedAccounts"
 
-# The settings are a module, because the recipe of 0.9.0 is also a session engine.
 options = vars(sys.modules.setdefault("recipe", ModuleType("recipe")))
 options |= {
     "ROOT_URLCONF": __name__,
@@ -51,8 +50,6 @@ if shared:
 else:
     options["INSTALLED_APPS"].append("django_accounts")
     options.update(AUTH_USER_MODEL="django_accounts.Account", SESSION_COOKIE_AGE=int(env("LIFETIME_S")))
-if os.path.exists("session_users.py"):
-    options["MIDDLEWARE"].insert(0, "session_users.set_user")
 if not is_asgi:
     options["MIDDLEWARE"].insert(0, f"{__name__}.forwarded")
 if has_allauth:
@@ -271,10 +268,8 @@ def act(request, action, word):
             return reply(listed(logins.devices_of(User(pk=word))))
         case "end":
             logins.end_device(request, word)
-        case "others" if package:
-            logins.end_other_devices(request)
         case "others":
-            import_module("session_users").log_out_other_devices(request)
+            logins.end_other_devices(request)
         case "end-all":
             logins.end_all_devices(User(pk=word))
         case "age":

@@ -155,7 +155,7 @@ const routes = {
   list: async (req) => listed(await req.logins.devices()),
   'list-of': async (_req, id) => listed(await logins.devicesOf(lastingId(id))),
   end: (req, id) => req.logins.end(id),
-  others: (req) => (logins ? req.logins.endOthers() : recipe.logOutOtherDevices(req)),
+  others: (req) => req.logins.endOthers(),
   'end-all': endAll(),
   reset: endAll('password-change'),
   remove: endAll('account-deleted'),

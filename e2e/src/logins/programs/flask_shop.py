@@ -252,10 +252,8 @@ def serve(action="", word=""):
             return [describe(one) for one in logins.devices_of(word)]
         case "end":
             logins.end_device(word)
-        case "others" if env("LOGINS_URL"):
-            logins.end_other_devices()
         case "others":
-            manual["log_out_other_devices"]()
+            logins.end_other_devices()
         case "end-all":
             logins.end_all_devices(word)
         case "age":

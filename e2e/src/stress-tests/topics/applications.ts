@@ -10,9 +10,9 @@ export const applicationTests: StressTests = {
     program: 'e2e/src/applications/main.ts',
   },
   logouts: {
-    does: "Runs the recipes' policies and users with real logins, through two proxies, while requests race logouts and the leader is killed. Installs its programs. Options: --only, --scenarios, --rounds, --store.",
+    does: "Runs the recipes' policies with real logins, through two proxies, while requests race logouts and the leader is killed. Installs its programs. Options: --only, --scenarios, --rounds, --store.",
     passesIf:
-      'no logout is undone under a policy, although some are without one; ordinary use keeps working; a recipe has --touch-after if it skips writes; no cookie works after a deletion by user; and racing logins keep a limit of two devices',
+      'no logout is undone under a policy, although some are without one; ordinary use keeps working; and a recipe has --touch-after if it skips writes',
     minutes: 20,
     program: 'e2e/src/logouts/main.ts',
   },

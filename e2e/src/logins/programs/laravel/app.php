@@ -5,11 +5,10 @@ require_once 'Illuminate/autoload.php';
 require_once __DIR__ . '/classes.php';
 require_once __DIR__ . '/tenancy.php';
 if (env('REDIS_CLIENT') === 'predis' || !extension_loaded('redis')) require_once 'Predis/autoload.php';
-// The other files are 0.9.0's recipe.
-foreach (['vendor/autoload.php', 'users.php'] as $file) if (file_exists($file)) require_once getcwd() . "/$file";
+if (file_exists('vendor/autoload.php')) require_once getcwd() . '/vendor/autoload.php';
 
 use Illuminate\Contracts;
-use Illuminate\Foundation\Bootstrap\{LoadConfiguration, RegisterProviders};
+use Illuminate\Foundation\Bootstrap\LoadConfiguration;
 use Illuminate\Support\Facades\View;
 
 foreach (['bootstrap/cache', 'storage/views', 'storage/sessions'] as $folder) is_dir($folder) || @mkdir($folder, recursive: true);
@@ -73,11 +72,9 @@ $app->afterBootstrapping(LoadConfiguration::class, function () use ($entries) {
     // A request from before the package was installed.
     if (isset($_GET['unprotected'])) config(['holdfast.logins' => false]);
 });
-$app->afterBootstrapping(RegisterProviders::class, fn () => file_exists('register.php') && require getcwd() . '/register.php');
 $app->booted(function () {
     // A package can create the session driver before the application boots.
     app('session.store');
-    if (file_exists('boot.php')) require getcwd() . '/boot.php';
     if (env('TENANT')) {
         require getcwd() . '/tenants.php';
         Holdfast\Laravel\Logins::limitUsing(fn (User $user) => env('LIMIT'));

@@ -151,7 +151,7 @@ Route::middleware('web')->group(function () {
                 Logins::end($word);
                 break;
             case 'others':
-                file_exists('users.php') ? App\SessionUsers::logOutOtherDevices() : Logins::endOthers();
+                Logins::endOthers();
                 break;
             case 'end-all':
                 Logins::endAll($word);

@@ -25,7 +25,7 @@ class PagesController < ApplicationController
   def end_all = Holdfast::Logins.end_all_devices(word)
   def confirm = holdfast_logins.confirm
   def age = session['holdfast.user.login'] = session['holdfast.user.login'].map { |*rest, time| [*rest, time - 660] }
-  def others = HAS_LOGINS ? holdfast_logins.end_other_devices : SessionUsers.log_out_other_devices(session)
+  def others = holdfast_logins.end_other_devices
 
   # Rails would drop a session that it has not loaded.
   def renew

@@ -4,8 +4,7 @@
 foreach (['FrameworkBundle', 'SecurityBundle', 'TwigBundle'] as $bundle) require_once "Symfony/Bundle/$bundle/autoload.php";
 foreach (['Console', 'Security/Csrf', 'Yaml'] as $component) require_once "Symfony/Component/$component/autoload.php";
 if (getenv('REDIS_CLIENT') === 'predis') require_once 'Predis/autoload.php';
-// The last three are 0.9.0's recipe.
-foreach (['vendor/autoload', 'devices', 'tenants', 'handler', 'users', 'front'] as $name) if (file_exists("$name.php")) require_once getcwd() . "/$name.php";
+foreach (['vendor/autoload', 'devices', 'tenants'] as $name) if (file_exists("$name.php")) require_once getcwd() . "/$name.php";
 if (!class_exists(Composer\InstalledVersions::class)) require 'Composer/InstalledVersions.php';
 require_once __DIR__ . '/security.php';
 require_once __DIR__ . '/add-ons.php';
@@ -95,7 +94,6 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
         $services->set('logger', Symfony\Component\HttpKernel\Log\Logger::class)->args(['warning', 'php://stderr'])->autowire(false);
         if (file_exists('tenants.php')) $services->set(LastingId::class, LastingId::class);
         if (file_exists('devices.php')) $services->set(App\Controller\DevicesController::class)->public();
-        if (file_exists('users.php')) $services->alias('sessions', 'holdfast.sessions')->public();
         if (is_dir('vendor')) $services->alias('logins', Logins::class)->public();
     }
 
@@ -229,7 +227,7 @@ class Kernel extends Symfony\Component\HttpKernel\Kernel
                 $logins->end($word);
                 break;
             case 'others':
-                $logins ? $logins->endOthers() : $this->container->get('sessions')->logOutOtherDevices($user);
+                $logins->endOthers();
                 break;
             case 'end-all':
                 $logins->endAll(getenv('TENANT') ? $named : $word);
