@@ -76,14 +76,14 @@ async function attempt(step: KeyedStep, clone: string, ports: string, log: strin
   // Composer's tests install the branch `main`.
   git(clone, 'checkout', '--quiet', '--force', '-B', 'main', run.commit);
   git(clone, 'clean', '--quiet', '--force', '-d');
-  const env = {
-    ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !narrowing.test(name))),
-    ...run.variables,
-    HOLDFAST_TEST_PORT_RANGE: ports,
-    SEED: `${1 + Number.parseInt(step.key.slice(0, 7), 16)}`,
-  };
+  const inherited = Object.entries(process.env).filter(([name]) => !narrowing.test(name));
+  const env = { ...Object.fromEntries(inherited), HOLDFAST_TEST_PORT_RANGE: ports };
+  // They are not exported, because a test may use the same names.
+  const variables = { ...run.variables, SEED: `${1 + Number.parseInt(step.key.slice(0, 7), 16)}` };
+  const assignments = Object.entries(variables).map(([name, value]) => `${name}='${value.replaceAll("'", "'\\''")}'`);
+  const script = [...assignments, step.command].join('\n');
   const hang = AbortSignal.timeout(Math.ceil(30 + 3 * step.minutes) * 60_000);
-  const code = await runShell(step.command, { cwd: clone, env, log, signal: AbortSignal.any([run.signal, hang]) });
+  const code = await runShell(script, { cwd: clone, env, log, signal: AbortSignal.any([run.signal, hang]) });
   // A step may exit with 0 at a signal.
   if (run.signal.aborted) return 'unfinished';
   if (hang.aborted) appendFileSync(log, 'The step was ended, because it seemed to hang.\n');
