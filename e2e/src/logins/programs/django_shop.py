@@ -5,7 +5,6 @@ import time
 from importlib import import_module
 from dataclasses import replace
 from pathlib import Path
-from types import ModuleType
 from urllib.request import urlopen
 
 import django
@@ -21,8 +20,7 @@ env = os.environ.get
 shared, has_allauth, is_asgi = env("SHARED"), bool(env("ALLAUTH")), bool(env("ASGI"))
 BACKEND = "django.contrib.auth.backends.ModelBackend" if shared else f"{__name__}.UnsavedAccounts"
 
-options = vars(sys.modules.setdefault("recipe", ModuleType("recipe")))
-options |= {
+options = {
     "ROOT_URLCONF": __name__,
     "SECRET_KEY": "keyboard cat",
     "ALLOWED_HOSTS": ["*"],
