@@ -15,7 +15,8 @@ const main = fileURLToPath(new URL('made-up-check.ts', import.meta.url));
 describe('the release check', () => {
   const scratch = useTemporaryDirectory();
   const clone = join(scratch, 'clone');
-  const read = (name: string): string => (existsSync(join(scratch, name)) ? readFileSync(join(scratch, name), 'utf8') : '');
+  const read = (name: string): string =>
+    existsSync(join(scratch, name)) ? readFileSync(join(scratch, name), 'utf8') : '';
 
   function commit(files: Readonly<Record<string, string>>): void {
     for (const [path, text] of Object.entries(files)) {
@@ -23,7 +24,17 @@ describe('the release check', () => {
       writeFileSync(join(clone, path), text);
     }
     git(clone, 'add', '.');
-    git(clone, '-c', 'user.name=Ann', '-c', 'user.email=ann@example.test', 'commit', '--no-gpg-sign', '--message', 'change');
+    git(
+      clone,
+      '-c',
+      'user.name=Ann',
+      '-c',
+      'user.email=ann@example.test',
+      'commit',
+      '--no-gpg-sign',
+      '--message',
+      'change',
+    );
   }
 
   /** Each step adds its name to the file `ran`. */
@@ -134,11 +145,15 @@ describe('the release check', () => {
     ];
     const [ran, output] = await check(steps);
     assert.equal(ran, 'exit 1: fails lacks mocha edits passes');
-    assert.match(output, /^failed +fails: .*\nskipped +lacks: .*\nskipped +mocha: .*\nchanged +edits: .*\nDOES NOT HOLD: 1 of 5/m);
+    assert.match(
+      output,
+      /^failed +fails: .*\nskipped +lacks: .*\nskipped +mocha: .*\nchanged +edits: .*\nDOES NOT HOLD: 1 of 5/m,
+    );
     writeFileSync(join(scratch, 'mended'), '');
     const [again, verdict] = await check(steps);
     assert.equal(again, 'exit 0: fails lacks mocha edits');
-    const [, log = ''] = /^flaky +fails: (.*)\nholds: 5 of 5 .* 1 of them only after failing/m.exec(verdict) ?? assert.fail(verdict);
+    const [, log = ''] =
+      /^flaky +fails: (.*)\nholds: 5 of 5 .* 1 of them only after failing/m.exec(verdict) ?? assert.fail(verdict);
     assert.match(readFileSync(log, 'utf8'), /^the reason$/m);
     assert.match(read('seeds'), /^(\d+)\n\1\n$/);
   });
@@ -156,7 +171,10 @@ describe('the release check', () => {
 
   it('runs a named part, or what fits into a time budget', async () => {
     const steps = [step('long', 'true', { minutes: 90 }), step('short'), step('other')];
-    assert.match((await check(steps, '--release --only other')).join(), /^exit 0: other,.*not the whole release check/s);
+    assert.match(
+      (await check(steps, '--release --only other')).join(),
+      /^exit 0: other,.*not the whole release check/s,
+    );
     assert.match((await check(steps, '--release --minutes 60')).join(), /^exit 1: short,.*2 of 3 .* about 90 min/s);
   });
 });

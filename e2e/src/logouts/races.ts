@@ -29,11 +29,7 @@ async function isLoggedIn({ first, second }: Pair, jar: CookieJar): Promise<bool
 }
 
 /** Runs `meanwhile` beside one loop of saves on each of the shops, once each loop has saved the session. */
-async function besideLoops(
-  shops: readonly Shop[],
-  jar: CookieJar,
-  meanwhile: () => Promise<unknown>,
-): Promise<void> {
+async function besideLoops(shops: readonly Shop[], jar: CookieJar, meanwhile: () => Promise<unknown>): Promise<void> {
   let [saves, isOver] = [0, false];
   const save = (shop: Shop) => shop.keep(new CookieJar(jar), `${saves++}`);
   const firstSaves = shops.map(save);

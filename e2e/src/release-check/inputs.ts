@@ -26,7 +26,10 @@ export function git(directory: string, ...args: readonly string[]): string {
 function pathsIn(source: string): string[] {
   const code = source.replace(/^\s*(\/\/|\/?\*).*/gm, '');
   // A placeholder may itself contain a path, so the code is searched both with and without them.
-  const text = `${code}\n${code.replace(/\$\{[^{}]*\}/g, '\0').replaceAll('*', ' ').replaceAll('\0', '*')}`;
+  const text = `${code}\n${code
+    .replace(/\$\{[^{}]*\}/g, '\0')
+    .replaceAll('*', ' ')
+    .replaceAll('\0', '*')}`;
   const words = text.match(/(?<![\w@.*-])[\w@.*-]*\/[\w@.*/-]*|(?<=['"`])[\w.*-]+(?=['"`])/g) ?? [];
   const paths = words.map((word) => word.replace(/^@holdfast\/([\w-]+).*/, 'packages/$1/src'));
   // A template such as `${name}.ts` says nothing about a place.
@@ -40,6 +43,8 @@ export class Tree {
   readonly #contents = new Map<string, string>();
   readonly #product: readonly string[];
   readonly #others: readonly string[];
+  /** The files outside the product, by their own paths, their folders, and the templates that were looked up. */
+  readonly #filesAt = new Map<string, string[]>();
   readonly #named = new Map<string, readonly string[]>();
 
   constructor(root: string) {
@@ -50,6 +55,10 @@ export class Tree {
     }
     this.#product = [...this.#contents.keys()].filter(isProduct);
     this.#others = [...this.#contents.keys()].filter((path) => !isProduct(path));
+    for (const file of this.#others) {
+      for (let path = file; path !== '.'; path = posix.dirname(path))
+        (this.#filesAt.get(path) ?? this.#filesAt.set(path, []).get(path))?.push(file);
+    }
   }
 
   /** @param harness files that start every step, and therefore name much that a single step never loads */
@@ -64,29 +73,33 @@ export class Tree {
     if (reads.includes('.')) return this.#others;
     const absent = reads.find((path) => !this.#contents.has(path) && this.#matching(path).length === 0);
     if (absent !== undefined) throw new Error(`the step "${name}" reads ${absent}, which is not committed`);
-    const reached = new Set(reads.flatMap((path) => this.#matching(path)));
-    // The loop also visits the files that it adds.
-    for (const file of reached) for (const named of this.#namedBy(file)) reached.add(named);
-    return reached;
+    const paths = new Set(reads);
+    // The loop also visits the paths that it adds.
+    for (const path of paths) for (const named of this.#namedBy(path)) paths.add(named);
+    return [...paths].flatMap((path) => this.#matching(path));
   }
 
+  /** Only a module that is named in full is followed. Folders and templates stand for data, and for other languages. */
   #namedBy(file: string): readonly string[] {
-    if (!/\.[cm]?[jt]s$/.test(file)) return [];
-    const known = this.#named.get(file);
-    if (known !== undefined) return known;
-    const named = pathsIn(readFileSync(posix.join(this.#root, file), 'utf8')).flatMap((path) => [
-      ...this.#matching(posix.join(posix.dirname(file), path)),
-      ...this.#matching(path.replace(/^(\*?\/)+/, '')),
-      ...(path.startsWith('*') ? this.#matching(path) : []),
-    ]);
+    if (!/\.[cm]?[jt]s$/.test(file) || !this.#contents.has(file) || isProduct(file)) return [];
+    const named =
+      this.#named.get(file) ??
+      pathsIn(readFileSync(posix.join(this.#root, file), 'utf8')).flatMap((path) => [
+        posix.join(posix.dirname(file), path),
+        path.replace(/^(\*?\/)+/, ''),
+        path,
+      ]);
     this.#named.set(file, named);
     return named;
   }
 
   /** The files outside the product that have this path, or are in this folder. */
-  #matching(path: string): string[] {
-    const source = path.replace(/\/$/, '').replace(/[^\w*/]/g, '\\$&').replace(/\*+/g, '.*');
-    const pattern = new RegExp(`^${source}(/|$)`);
-    return this.#others.filter((file) => pattern.test(file));
+  #matching(path: string): readonly string[] {
+    if (!path.includes('*')) return this.#filesAt.get(path.replace(/\/$/, '')) ?? [];
+    const source = path.replace(/\/$/, '').replace(/[^\w*/]/g, '\\$&');
+    const pattern = new RegExp(`^${source.replace(/\*+/g, '.*')}(/|$)`);
+    const files = this.#filesAt.get(path) ?? this.#others.filter((file) => pattern.test(file));
+    this.#filesAt.set(path, files);
+    return files;
   }
 }

@@ -54,7 +54,10 @@ export async function runSteps(steps: readonly KeyedStep[], run: Run): Promise<v
   // If one lane throws, the others still need their clones.
   await Promise.allSettled(lanes);
   await Promise.all(lanes);
-  await drain(open.filter(({ isAlone }) => isAlone), 0);
+  await drain(
+    open.filter(({ isAlone }) => isAlone),
+    0,
+  );
 }
 
 async function runStep(step: KeyedStep, clone: string, ports: string, run: Run): Promise<void> {

@@ -36,7 +36,8 @@ async function endGroups(first: number): Promise<void> {
     const table = execFileSync('ps', ['-A', '-o', 'pid=,ppid=,pgid=,stat='], { encoding: 'utf8' });
     const all = [...table.matchAll(/^ *(\d+) +(\d+) +(\d+) +[^Z ]/gm)].map((row) => row.slice(1).map(Number));
     const groupOf = new Map(all.map(([pid, , group]) => [pid, group]));
-    for (const known of groups) for (const [, parent, group] of all) if (groupOf.get(parent) === known) groups.add(group ?? first);
+    for (const known of groups)
+      for (const [, parent, group] of all) if (groupOf.get(parent) === known) groups.add(group ?? first);
     return [...groups].filter((one) => all.some(([, , group]) => group === one));
   };
   const send = (name: NodeJS.Signals): void => {

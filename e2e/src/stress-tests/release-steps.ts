@@ -44,13 +44,16 @@ function inLab(name: string, machine: string, minutes: number): Step {
 }
 
 /** The seeds are new for each content, but the same when a portion that has failed runs again. */
-const seeds = Array.from({ length: SEED_PORTIONS }, (_, index): Step => ({
-  name: `seeds ${index + 1} of ${SEED_PORTIONS}`,
-  command: `npm run simulate -- --processes 1 --seeds "$SEED..$((SEED + ${SEEDS_PER_PORTION - 1}))"`,
-  reads: ['packages/simulation/src'],
-  isAlone: false,
-  minutes: 5,
-}));
+const seeds = Array.from(
+  { length: SEED_PORTIONS },
+  (_, index): Step => ({
+    name: `seeds ${index + 1} of ${SEED_PORTIONS}`,
+    command: `npm run simulate -- --processes 1 --seeds "$SEED..$((SEED + ${SEEDS_PER_PORTION - 1}))"`,
+    reads: ['packages/simulation/src/main.ts', 'packages/simulation/src/worker.ts'],
+    isAlone: false,
+    minutes: 5,
+  }),
+);
 
 const events = 'drain,kill,freeze,quorum,proxy-restart,lost-writes,planted';
 const debianPackage = alone('debian-package --runtime "$RUNTIME"', 10);
