@@ -32,8 +32,8 @@ function pathsIn(source: string): string[] {
     .replaceAll('\0', '*')}`;
   const words = text.match(/(?<![\w@.*-])[\w@.*-]*\/[\w@.*/-]*|(?<=['"`])[\w.*-]+(?=['"`])/g) ?? [];
   const paths = words.map((word) => word.replace(/^@holdfast\/([\w-]+).*/, 'packages/$1/src'));
-  // A template such as `${name}.ts` says nothing about a place.
-  return [...new Set(paths)].filter((path) => /\w/.test(path) && !/^\*[^/]*$/.test(path));
+  // A template such as `${name}.ts` or `n${index}` says nothing about a place.
+  return [...new Set(paths)].filter((path) => /\w/.test(path) && !/^(\*[^/]*|[^/.]*\*[^/.]*)$/.test(path));
 }
 
 /** The committed files of a clone whose working tree has no changes. */
@@ -95,6 +95,8 @@ export class Tree {
 
   /** The files outside the product that have this path, or are in this folder. */
   #matching(path: string): readonly string[] {
+    // A folder such as `packages/client` stands for the product, and not for its tests.
+    if (/^packages(\/|$)(?!simulation|.*\btest\b)/.test(path) && !path.endsWith('.md')) return [];
     if (!path.includes('*')) return this.#filesAt.get(path.replace(/\/$/, '')) ?? [];
     const source = path.replace(/\/$/, '').replace(/[^\w*/]/g, '\\$&');
     const pattern = new RegExp(`^${source.replace(/\*+/g, '.*')}(/|$)`);
