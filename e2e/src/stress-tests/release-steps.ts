@@ -62,6 +62,7 @@ const debianPackage = alone('debian-package --runtime "$RUNTIME"', 10);
 const chosenSteps: readonly Step[] = [
   command('types', 'npm run test:types', 1),
   command('ci', 'ETCD_RAFT_TESTDATA="$ETCD_RAFT_TESTDATA" .ci/run', 15),
+  command('release-tier', 'npm run test:release', 5),
   ...seeds,
   // The upgrade, the package and a lost site.
   alone('upgrade "$PREVIOUS"', 15),
