@@ -166,7 +166,7 @@ describe('the release check', () => {
     };
     const steps = [step('alone', 'ls "$OUT"/{left,right}.ended'), meets('left', 'right'), meets('right', 'left')];
     assert.match((await check(steps, '--release --lanes 2'))[0], /^exit 0: \w+ \w+ alone$/);
-    assert.match(read('left') + read('right'), /^0\/2 (.+)\n1\/2 (?!\1\n)/);
+    assert.match([read('left'), read('right')].sort().join(''), /^0\/2 (.+)\n1\/2 (?!\1\n)/);
   });
 
   it('runs a named part, or what fits into a time budget', async () => {

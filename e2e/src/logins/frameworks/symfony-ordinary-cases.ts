@@ -16,7 +16,7 @@ export const program = phpProgram('symfony', 'ordinary.php');
 const instances = new WeakMap<Site, Promise<App>>();
 
 async function spawn(site: Site, settings: Record<string, string> = {}): Promise<App> {
-  return (await site.spawn(() => ({ ...settings, [IS_ORDINARY]: '1' }))).listening();
+  return (await site.spawn((): Record<string, string> => ({ ...settings, [IS_ORDINARY]: '1' }))).listening();
 }
 
 function instanceOf(site: Site): Promise<App> {
