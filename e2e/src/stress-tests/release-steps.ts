@@ -66,7 +66,8 @@ const chosenSteps: readonly Step[] = [
   ...seeds,
   // The upgrade, the package and a lost site.
   alone('upgrade "$PREVIOUS"', 15),
-  inLane('old-data "$PREVIOUS"', 4),
+  inLane('old-data --cases cluster,encrypted-cluster', 10),
+  inLane('old-data --cases plain,encrypted,memory,external --releases 0.1.0,0.2.0,0.11.0', 8),
   // It runs the commands of the manual that the package installs.
   { ...debianPackage, reads: [...debianPackage.reads, 'docs'] },
   alone('adoption', 10),

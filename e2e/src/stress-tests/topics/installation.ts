@@ -60,13 +60,11 @@ export const installationTests: StressTests = {
     releaseCommits: [previousCommit],
   },
   'old-data': {
-    does: 'Opens single directories of the release built in DIR on every backend, upgrades three of its nodes with a full stop, and uses its backups and clients. A second argument selects among plain, encrypted, memory and external.',
+    does: 'Builds every release, kills three of its nodes under load, and opens their directories and backups, plain and encrypted. Also opens single directories on every backend. Options: --releases, --cases, --sessions.',
     passesIf:
-      'every session survives, also a kill during a flush or the conversion; the missing member is named, and nodes that cannot run together are refused',
-    minutes: 4,
-    program: 'e2e/src/stress-tests/old-data-main.ts',
-    requires: 'DIR',
-    releaseCommits: [previousCommit],
+      'every acknowledged write survives, also a kill during a flush or the conversion; a node that cannot serve yet names the missing member, and is not ready',
+    minutes: 40,
+    program: 'e2e/src/old-data/main.ts',
   },
   promises: {
     does: 'Lists the commands, flags, JSON fields, metrics, routes, operations and exports of this build.',
