@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { EmbeddedNode } from '@holdfast/node';
 import { downgradeNode } from '@holdfast/node/offline';
 import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
+import { SERVED_VERSION } from '@holdfast/sessions';
 import { unpackArchive } from '../../../test-kit/src/archive.ts';
 import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import { restoreBackup } from '../src/index.ts';
@@ -13,22 +14,24 @@ import { restoreBackup } from '../src/index.ts';
  * Each archive holds two clusters of one node, written by that release itself. `plain` is as a killed node left it,
  * `sealed` as a stopped one did. Of each there is a full backup of revision 4, and an incremental one. The second release
  * added a Redis list, the third a quota, the seventh a stream, the eighth a login with a limit within a prefix, the
- * ninth a policy with a Redis key that has a user, and the tenth three login records under a limit of one.
+ * ninth a policy with a Redis key that has a user, the tenth three login records under a limit of one, and the eleventh
+ * a helpdesk's token and a deletion with a reason.
  */
 const releases = [
-  { name: 'first', heldVersion: 3 },
-  { name: 'second', heldVersion: 3 },
-  { name: 'third', heldVersion: 4 },
-  { name: 'fourth', heldVersion: 5 },
-  { name: 'sixth', heldVersion: 6 },
-  { name: 'seventh', heldVersion: 7 },
-  { name: 'eighth', heldVersion: 8 },
-  { name: 'ninth', heldVersion: 9 },
-  { name: 'tenth', heldVersion: 9 },
+  { name: 'first', version: 2 },
+  { name: 'second', version: 3 },
+  { name: 'third', version: 4 },
+  { name: 'fourth', version: 5 },
+  { name: 'sixth', version: 6 },
+  { name: 'seventh', version: 7 },
+  { name: 'eighth', version: 8 },
+  { name: 'ninth', version: 9 },
+  { name: 'tenth', version: 9 },
+  { name: 'eleventh', version: 10 },
 ] as const;
 const CENTURY_MS = 3_153_600_000_000;
 
-for (const { name, heldVersion } of releases) {
+for (const { name, version } of releases) {
   describe(`what the ${name} release wrote`, () => {
     const { directory, start, stopAll } = useRealNodes({ listen: '127.0.0.1:0', diskReserveBytes: 0 }, 'suite');
 
@@ -50,9 +53,9 @@ for (const { name, heldVersion } of releases) {
       );
       const list = Array.from({ length: 1_000 }, (_, i) => `item ${i}`);
       if (name !== 'first') assert.deepEqual(await dataOf(node, 'list'), [list]);
-      if (heldVersion >= 7) assert.match(JSON.stringify(await dataOf(node, 'stream')), /1-0.*event.*added/);
-      if (heldVersion >= 8) assert.deepEqual(await dataOf(node, 'shop:1', 'blog:1', 'shop:2'), [undefined, 1, 1]);
-      if (heldVersion < 9) return;
+      if (version >= 7) assert.match(JSON.stringify(await dataOf(node, 'stream')), /1-0.*event.*added/);
+      if (version >= 8) assert.deepEqual(await dataOf(node, 'shop:1', 'blog:1', 'shop:2'), [undefined, 1, 1]);
+      if (version < 9) return;
       assert.deepEqual(await dataOf(node, 'sess:1', 'sess:2'), ['saved', undefined]);
       assert.equal((await client.meta('sess:1'))?.user, 'joe');
       if (name === 'ninth') return;
@@ -70,6 +73,14 @@ for (const { name, heldVersion } of releases) {
         ['user-limit laptop', 'user-limit phone'],
       );
       assert.ok(items.every(({ endedAt }) => completeSince !== null && completeSince <= endedAt));
+      if (version < 10) return;
+      const [ending] = (await node.client().endedSessions('eve')).items;
+      assert.deepEqual([ending?.by, ending?.reason], ['local', 'ticket 4711']);
+      const tokens = await node.client().execute<'list-tokens'>({ type: 'list-tokens' });
+      assert.deepEqual(
+        tokens.items.map(({ role }) => role),
+        ['helpdesk'],
+      );
     }
 
     for (const kind of ['plain', 'sealed'] as const) {
@@ -78,16 +89,16 @@ for (const { name, heldVersion } of releases) {
         const downgrade = () => downgradeNode({ dataDirectory: join(directory, kind), log: () => {}, ...keys });
         const held = await start(kind, { ...keys, holdUpgrade: true, historyRetentionMs: CENTURY_MS });
         await checkLast(held);
-        if (name === 'tenth') await checkHistory(held);
+        if (name === 'tenth' || version >= 10) await checkHistory(held);
         await stopAll();
-        assert.equal((await downgrade()).machineVersion, heldVersion);
+        assert.equal((await downgrade()).machineVersion, SERVED_VERSION);
         await checkLast(await start(kind, keys));
         await stopAll();
-        assert.equal((await downgrade()).machineVersion, MACHINE_VERSION_MAX);
+        await assert.rejects(downgrade(), new RegExp(`switched to state machine version ${MACHINE_VERSION_MAX}`));
 
         const node = await start(kind, keys);
         await checkLast(node);
-        if (heldVersion >= 4) await assert.rejects(node.client().store('q:2', 1), { code: 'QUOTA_EXCEEDED' });
+        if (version >= 4) await assert.rejects(node.client().store('q:2', 1), { code: 'QUOTA_EXCEEDED' });
         const backup = join(directory, `backup-${kind}`);
         await restoreBackup(node.client(), backup, { ...keys, mode: 'replace', toRevision: 4, includeDeleted: true });
         assert.deepEqual(await dataOf(node, 'gone', 'counter', 'bob'), [1, { n: 1 }, undefined]);

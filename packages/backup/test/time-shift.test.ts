@@ -11,7 +11,6 @@ describe('the times in a backup', () => {
     const backup = { logTimeMs: nowMs + 5 * HOUR_MS, wallOffsetMs: -6 * HOUR_MS };
     const target = { logTimeMs: nowMs - 9 * HOUR_MS, wallOffsetMs: 9 * HOUR_MS };
     assert.equal(target.logTimeMs - (backup.logTimeMs + shiftBetween(backup, target)), HOUR_MS);
-    assert.equal(shiftBetween(backup, undefined), backup.wallOffsetMs);
   });
 
   it('gain no time if the backup is from the future', () => {

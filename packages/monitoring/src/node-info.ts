@@ -83,6 +83,8 @@ const fieldTypes = {
   holdUpgrade: 'boolean',
   /** The names of the members that keep the cluster from its next state machine version. */
   upgradeWaitsFor: 'strings',
+  /** The version in use is too old to be served, so this node refuses clients until those members are upgraded. */
+  upgradeBlocksClients: 'boolean',
 
   /** This node's wall clock minus the cluster's replicated clock. */
   clockErrorMs: 'number',

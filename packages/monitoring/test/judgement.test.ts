@@ -120,14 +120,6 @@ describe('the health verdict', () => {
     );
   });
 
-  it('advises an upgrade before a correction of the clocks, if a release would end sessions', () => {
-    const { findings } = verdictOf(clusterOf([{ version: '0.5.0' }, { clockOffsetMs: 5_000 }]));
-    assert.match(
-      String(findings.find(({ code }) => code === 'clock-off')?.text),
-      /Upgrade all nodes first.*Then enable NTP/,
-    );
-  });
-
   it('clocks of which no majority agrees', () => {
     const [slow, right] = [0, 300_000].map((clockErrorMs) => ({ info: { clockErrorMs } }));
     const textOf = (third: object | undefined) =>

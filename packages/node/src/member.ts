@@ -13,7 +13,7 @@ import type { MemberParts } from './member-parts.ts';
 import { SlowNode } from './slowness/slow-node.ts';
 import { commitFirst } from './start/first-commit.ts';
 import type { DataLoss } from './start/replacement.ts';
-import { untilServing } from './start/serving.ts';
+import { unlessAborted, untilServing } from './start/serving.ts';
 import { isVoter } from './status/cluster-view.ts';
 import { Observation } from './status/observation.ts';
 import { PacketLoss } from './status/packet-loss.ts';
@@ -149,7 +149,7 @@ export class Member {
   }
 
   /**
-   * Starts the member, and resolves when a write can be committed through this node.
+   * Starts the member, and resolves when a client's write can be committed through this node.
    * @throws {RequestError} NOT_READY if `signal` aborts or the node is stopped before then; VALIDATION if it was
    *   renamed to another member's name
    */
@@ -178,10 +178,13 @@ export class Member {
       isVoter: () => isVoter(this.#replica.machine.conf, identity.nodeId),
       onLong: () => this.#cluster.majority.reportSlowStart(),
     };
-    await untilServing(ports, AbortSignal.any([this.#stopping.signal, ...(signal === undefined ? [] : [signal])]));
+    const aborted = AbortSignal.any([this.#stopping.signal, ...(signal === undefined ? [] : [signal])]);
+    await untilServing(ports, aborted);
     await this.#replica.settleVersion();
-    this.#isServing = true;
+    // Accept joins first, because the upgrade may be waiting for a member that has lost its data and must rejoin.
     this.#cluster.serve();
+    await unlessAborted(this.#replica.untilServedVersion(), aborted);
+    this.#isServing = true;
     this.#packetLoss.start();
   }
 
@@ -280,7 +283,7 @@ export class Member {
 
   #notReady(): Failure | undefined {
     if (this.#stopping.signal.aborted) return { code: 'NOT_READY', problem: 'this node is stopping' };
-    if (!this.#isServing) return { code: 'NOT_READY', problem: 'this node is starting' };
+    if (!this.#isServing) return { code: 'NOT_READY', problem: this.#replica.upgradeWait ?? 'this node is starting' };
     if (this.#isLeaving) return { code: 'NOT_READY', problem: 'this node was removed from the cluster' };
     return this.#packetLoss.failure;
   }

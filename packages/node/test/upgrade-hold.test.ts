@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Request } from '@holdfast/protocol';
-import { encodeValue, sinceVersion, storeCommand } from '@holdfast/protocol';
-import { builtInVersions } from '@holdfast/sessions';
+import { encodeValue, storeCommand } from '@holdfast/protocol';
+import { builtInVersions, SERVED_VERSION } from '@holdfast/sessions';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 
 const numbers = [1, 2, 3];
@@ -53,16 +53,6 @@ describe('a held upgrade', () => {
     await restart(2);
     assert.deepEqual(versions(), [previous, previous]);
   });
-
-  it('stays at version 3 if the previous release held it there, and then switches to the newest', async () => {
-    cluster = await new ScriptedCluster({ firstVersion: 3 }).grow(3);
-    for (const version of [previous, next, previous, next]) {
-      for (const number of numbers) await restart(number, { version, holdUpgrade: number === 1 });
-      assert.deepEqual(versions(), [3, 3, 3]);
-    }
-    await restart(1);
-    assert.deepEqual(versions(), [next, next, next]);
-  });
 });
 
 describe('the state machine version', () => {
@@ -79,21 +69,8 @@ describe('the state machine version', () => {
     assert.equal(await outcomeOf(storeCommand('a', encodeValue(1), {})), 'ok');
     const two = numbers.map((number) => install(number, options)).slice(0, 2);
     await cluster.boot(...two);
-    await cluster.serve(...two);
-    await cluster.run(7_000);
+    await cluster.run(10_000);
   }
-
-  it('refuses a per-user limit with a prefix on every node until the switch', async () => {
-    cluster = await new ScriptedCluster({ firstVersion: sinceVersion.limitPrefix - 1 }).grow(3);
-    const userLimit = { sessions: 1, whenFull: 'reject', prefix: 'a' } as const;
-    const login = storeCommand('a', encodeValue(1), { user: 'ann', userLimit, ifAbsent: true });
-    for (const number of numbers) {
-      for (const node of cluster.live) assert.match(await outcomeOf(login, node), /needs state machine version 8/);
-      await cluster.join(install(number));
-      await cluster.run(3_000);
-    }
-    assert.equal(await outcomeOf(login), 'ok');
-  });
 
   it('is the newest as soon as a new cluster serves, which logs no upgrade', async () => {
     cluster = await new ScriptedCluster().grow(3);
@@ -104,15 +81,27 @@ describe('the state machine version', () => {
 
   for (const [holdUpgrade, expected] of [
     [false, builtInVersions.max],
-    [true, 3],
+    [true, SERVED_VERSION],
   ] as const) {
-    it(`names the member that it waits for after a full stop, and then switches to ${expected}`, async () => {
+    it(`serves no client after a full stop, names the member that it waits for, and then switches to ${expected}`, async () => {
       await upgradeTwo({ holdUpgrade });
       assert.deepEqual(versions(), [2, 2]);
-      assert.match(cluster.node(2).log.join(), /the upgrade is waiting for m3:/);
-      assert.match(await outcomeOf({ type: 'revoke-token', name: 'a' }), /waiting for m3/);
-      assert.match(finding('upgrade-waiting')?.text ?? '', /waiting for m3:/);
+      const wait = /the upgrade is waiting for m3:/;
+      for (const node of cluster.live) {
+        const { readiness } = node.internals.observation;
+        assert.deepEqual([node.machine.serving, readiness.health], [undefined, 'not_ready']);
+        assert.equal(node.log.filter((line) => wait.test(line)).length, 1);
+        for (const probe of ['read', 'write'] as const) assert.match((await readiness.problem(probe)) ?? '', wait);
+        assert.match(await outcomeOf(storeCommand('b', encodeValue(1), {}), node), wait);
+        assert.match(await outcomeOf({ type: 'get', id: 'a', stale: true }, node), wait);
+      }
+      assert.equal(cluster.world.counts.forwardedFrames, 0);
+      const { level, text } = finding('upgrade-waiting') ?? assert.fail();
+      assert.match(`${level} ${text}`, /^bad The upgrade is waiting for m3: no client is served by m1 and m2/);
+      assert.equal(finding('upgrade-held'), undefined);
       await cluster.join(cluster.node(3));
+      await cluster.converge();
+      assert.equal(await outcomeOf({ type: 'get', id: 'a', stale: false }), 'ok');
       assert.equal(versions()[2], expected);
       await cluster.run(2_000);
       for (const { log } of cluster.live)
@@ -123,7 +112,15 @@ describe('the state machine version', () => {
   it('switches when the missing member is removed', async () => {
     await upgradeTwo();
     assert.equal(await outcomeOf({ type: 'remove-member', nodeId: 3 }, cluster.needLeader()), 'ok');
-    await cluster.run(2_000);
+    await cluster.converge();
     assert.deepEqual(versions(), [next, next]);
+  });
+
+  it('switches when the missing member rejoins without its data', async () => {
+    await upgradeTwo();
+    cluster.node(3).machine.clear({ keepsKey: true });
+    await cluster.join(cluster.node(3));
+    await cluster.converge();
+    assert.deepEqual(versions(), [next, next, next]);
   });
 });

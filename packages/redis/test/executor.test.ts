@@ -2,15 +2,7 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import type { Clock } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
-import {
-  type CollectionKind,
-  decodeArray,
-  encodeStreamRow,
-  type Failure,
-  limits,
-  type StateView,
-  type StreamRow,
-} from '@holdfast/protocol';
+import { type CollectionKind, encodeStreamRow, limits, type StateView, type StreamRow } from '@holdfast/protocol';
 import { testService } from '../../../test-kit/src/test-service.ts';
 import { newCollection } from '../../sessions/src/index.ts';
 import { decodeOutput, encodeInput, encodeOutput, resultBytesOf } from '../src/execution/codec.ts';
@@ -128,15 +120,6 @@ describe('the Redis executor', () => {
     assert.equal((await execute(['DEL a', 'SET a 1'], {}))[1], 1);
   });
 
-  it('refuses only the command that names an ID which the log cannot hold', async () => {
-    const refuseId = (id: string): Failure | undefined =>
-      id === 'bad' ? { code: 'NOT_SUPPORTED', problem: 'upgrade first' } : undefined;
-    assert.deepEqual(await execute(['INCR a', 'INCR bad'], { refuseId }), [['OK'], 1]);
-    const [replies, operations] = await execute(['INCR bad', 'INCR a'], { refuseId });
-    assert.match(replies.join(), /^ERR .*upgrade first.*,OK$/);
-    assert.equal(operations, 1);
-  });
-
   it('lets small hashes and sets shrink, but not grow, while the cluster is full', async () => {
     const read = (id: string) => {
       const members = ['a', 'b'];
@@ -226,7 +209,7 @@ describe('the Redis executor', () => {
 });
 
 describe('the messages that a script publishes', () => {
-  it('reach the receiving node in order, and 0.3.0 does not take sharded ones for plain ones', () => {
+  it('reach the receiving node in order', () => {
     const [plain, sharded] = [false, true].map((isSharded) => ({
       channel: Buffer.from('c'),
       message: Buffer.from(`${isSharded}`),
@@ -238,12 +221,6 @@ describe('the messages that a script publishes', () => {
     assert.deepEqual(
       decodeOutput(output).map(({ publications }) => publications),
       [[], [sharded, plain, sharded]],
-    );
-    const knownFields = (bytes: Uint8Array) =>
-      decodeArray(Buffer.from(bytes), 'output', { depthMax: 5, itemsMax: 100 })[0];
-    assert.deepEqual(
-      knownFields(output),
-      knownFields(encodeOutput([{ reply: 1 }, { reply: 2, publications: [plain] }], [])),
     );
   });
 });

@@ -5,7 +5,7 @@ import type { Run } from '../src/execution/unit.ts';
 
 describe("the batches of a proxy's single GETs", () => {
   function setUp() {
-    const upstreams = new Map(['web', 'shop', 'old'].map((name) => [name, { hasBatchedGets: name !== 'old' }]));
+    const upstreams = new Map(['web', 'shop'].map((name) => [name, {}]));
     const [tasks, sent, targets, ended]: [(() => void)[], string[], ReplyTarget[], string[]] = [[], [], [], []];
     const batcher = new GetBatcher({ soon: (task) => tasks.push(task), upstreamOf: ({ name }) => upstreams.get(name) });
     const get = (id: string, name = 'web', readBytes = 0): void => {
@@ -31,11 +31,10 @@ describe("the batches of a proxy's single GETs", () => {
     assert.deepEqual(endTurn(), ['web get c']);
   });
 
-  it('are not sent to an older node, or for readers of large values', () => {
+  it('are not sent for readers of large values', () => {
     const { get, endTurn } = setUp();
-    for (const id of 'ab') get(id, 'old');
     for (const id of 'cd') get(id, 'web', 65_536);
-    assert.deepEqual(endTurn(), ['old get a', 'old get b', 'web get c', 'web get d']);
+    assert.deepEqual(endTurn(), ['web get c', 'web get d']);
   });
 
   it('are limited by their keys and by the expected values', () => {

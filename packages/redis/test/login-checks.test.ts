@@ -221,14 +221,4 @@ describe('the writes of SESSION.CHECK', () => {
     const after = await metadata();
     assert.deepEqual([after.expiresAt, after.tags, await redis.exists(keyOf(1))], [expiresAt, [], 0]);
   });
-
-  // The node remembers the refusal for a minute, so this suite is the last.
-  describe('in a cluster that cannot set tags', () => {
-    it('promote a record, and record no address', async () => {
-      gate = () => Promise.reject(new RequestError({ code: 'NOT_SUPPORTED', problem: 'it needs version 10' }));
-      await create('PENDING', 'ADDRESS', HOME);
-      await useFrom(WORK, 'KEEPTTL');
-      assert.deepEqual([writes.length, (await metadata()).tags], [1, [`address:${HOME}`]]);
-    });
-  });
 });

@@ -77,9 +77,8 @@ const NODE_ID_MAX = 0xffff_ffff;
 /** The header's status byte holds an index into this list, plus the flags below. */
 const diskStates = ['ok', 'low', 'full'] as const satisfies DiskState[];
 const FLAG_REFUSES_STORES = 4;
-/** Nodes before state machine version 4 reject this flag. */
 const FLAG_LACKS_MEMORY = 8;
-/** Set in the status byte if the header has a time term. Nodes before state machine version 6 reject this flag. */
+/** Set in the status byte if the header has a time term. */
 const FLAG_TIME_TERM = 16;
 const healthyStatus: ResourceStatus = { disk: 'ok', refusesStores: false };
 

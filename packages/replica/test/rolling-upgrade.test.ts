@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { MACHINE_VERSION_MAX, RequestError, sinceVersion } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, RequestError } from '@holdfast/protocol';
+import { PREVIOUS_VERSION } from '@holdfast/sessions';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
-import { codeOf, TestClient } from './test-client.ts';
+import { TestClient } from './test-client.ts';
 
-const [old, recent] = [sinceVersion.policies - 1, MACHINE_VERSION_MAX];
+const [old, recent] = [PREVIOUS_VERSION, MACHINE_VERSION_MAX];
 
 describe('a rolling upgrade', () => {
   let cluster: ScriptedCluster;
@@ -22,9 +23,6 @@ describe('a rolling upgrade', () => {
     }
   }
 
-  /** The old version has no policies. */
-  const setPolicy = (number: number) =>
-    client.write(cluster.node(number), { type: 'set-policy', pattern: 's*', db: 0, stayDeletedMs: 60_000 });
   const versions = () => cluster.live.map(({ replica }) => replica.machine.version);
   const switched = () => cluster.until(() => versions().join() === [recent, recent, recent].join(), 'a switch', 5_000);
 
@@ -40,10 +38,10 @@ describe('a rolling upgrade', () => {
     await upgrade(1, 2);
     await cluster.run(5_000);
     assert.deepEqual(versions(), [old, old, old]);
-    for (const nodeId of [1, 2, 3]) assert.equal(codeOf(await setPolicy(nodeId)), 'NOT_SUPPORTED');
+    for (const node of cluster.live) await client.store(node, 'before');
     await upgrade(3);
     await switched();
-    for (const nodeId of [1, 2, 3]) assert.equal(codeOf(await setPolicy(nodeId)), 'ok');
+    for (const node of cluster.live) await client.store(node, 'after');
     await cluster.converge();
     const [first, ...others] = cluster.live.map(({ replica }) => replica.machine.stateHash());
     for (const other of others) assert.equal(other, first);
@@ -56,7 +54,7 @@ describe('a rolling upgrade', () => {
     await cluster.elect();
     await client.store(cluster.node(1), 's');
     await cluster.converge();
-    assert.equal(codeOf(await setPolicy(2)), 'ok');
+    assert.deepEqual(versions(), [recent, recent, recent]);
     // The log of the old program holds the switch: it stops there, and skips nothing.
     cluster.node(3).machine.crash();
     cluster.node(3).machine.version = old;

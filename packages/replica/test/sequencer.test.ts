@@ -213,12 +213,6 @@ describe('the sequencer, while entries are unapplied,', () => {
     assert.equal(apply(), 12);
   });
 
-  it('makes every request wait below version 4', async () => {
-    const { propose, flush } = await newLeader(3);
-    propose(set(1, 0, 'other'), increment(2), set(3, 0, 'other'));
-    assert.deepEqual(flush(), [1]);
-  });
-
   it('makes only the request wait that depends on one of them, and only for that entry', async () => {
     const { propose, controls, flush, apply } = await newLeader();
     propose(set(1, 10), increment(2), increment(3, 'a'), set(4, 0, 'b'));

@@ -1,9 +1,8 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { type Command, encodeCommandBody, encodeValue, operationCodes, patchCommand } from '@holdfast/protocol';
-import { legacyRefusal } from '../src/index.ts';
+import { type Command, encodeCommandBody, operationCodes } from '@holdfast/protocol';
 import { additions, edit, effects } from './collection-harness.ts';
-import { audit, type Driven, openAtVersion, store } from './harness.ts';
+import { audit, openAtVersion, store } from './harness.ts';
 import { switchToVersion4 } from './version-switch.ts';
 
 const plain = 'k'.repeat(62);
@@ -23,39 +22,19 @@ const deletions: Readonly<Record<string, Command>> = {
   },
 };
 
-function refusalOf({ machine }: Driven, command: Command) {
-  return legacyRefusal(machine, operationCodes[command.type], encodeCommandBody(command));
-}
-
 describe('an ID that begins with a byte order mark', () => {
   for (const [how, command] of Object.entries(deletions)) {
-    it(`is deleted ${how} from version 4, and refused before`, async () => {
+    it(`is deleted ${how} from version 4, and loses the mark in an older log`, async () => {
       const node = await openAtVersion(3);
       const remaining = () => {
         node.applyAll(2, [store(plain), store(marked), command]);
         return [plain, marked].filter((id) => node.machine.get(id) !== undefined);
       };
-      assert.match(JSON.stringify(refusalOf(node, command)), /byte order mark.*finish upgrading/);
-      // An earlier release may have logged it.
       assert.deepEqual(remaining(), [marked]);
       switchToVersion4(node);
-      assert.equal(refusalOf(node, command), undefined);
       assert.deepEqual(remaining(), [plain]);
     });
   }
-
-  it('is refused before version 4 as a new ID, user or field name, but not in values or by the sweeper', async () => {
-    const node = await openAtVersion(3);
-    for (const command of [store(marked), store('a', { user: marked }), patchCommand('a', { unset: [marked] })]) {
-      assert.equal(refusalOf(node, command)?.code, 'NOT_SUPPORTED');
-    }
-    const harmless: Command[] = [
-      store(marked.slice(0, -1)),
-      store('a', { data: encodeValue(marked) }),
-      { type: 'expire', ids: [marked] },
-    ];
-    for (const command of harmless) assert.equal(refusalOf(node, command), undefined);
-  });
 
   it('names a list of its own', async () => {
     const node = await openAtVersion(3);

@@ -1,16 +1,7 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import {
-  decodeValue,
-  encodeCommandBody,
-  encodeValue,
-  limits,
-  operationCodes,
-  patchCommand,
-  type RequestOf,
-  saveCommand,
-} from '@holdfast/protocol';
-import { legacyRefusal, sessionBatches } from '../src/index.ts';
+import { decodeValue, encodeValue, limits, patchCommand, type RequestOf, saveCommand } from '@holdfast/protocol';
+import { sessionBatches } from '../src/index.ts';
 import { decodeSessionItem } from '../src/snapshots/snapshot-items.ts';
 import { audit, type Driven, each, openAtVersion, options, store, takeSnapshot } from './harness.ts';
 import { switchToVersion4 } from './version-switch.ts';
@@ -65,17 +56,6 @@ describe('long field names', () => {
     node.done(2, lastWrite(node, 'v'.repeat(2_000_000)));
     const [item] = await restorableItems(node);
     assert.ok(item !== undefined && item.length < 2_001_000);
-  });
-
-  it('are refused in a last-write save before version 4, if their length would overflow', async () => {
-    const refusalOf = (node: Driven, save = lastWrite(node)) =>
-      legacyRefusal(node.machine, operationCodes.save, encodeCommandBody(save))?.code;
-    const node = await withFields(3, [accented]);
-    assert.equal(refusalOf(node), 'NOT_SUPPORTED');
-    assert.equal(refusalOf(node, { ...lastWrite(node), policy: 'reject' }), undefined);
-    assert.equal(refusalOf(await withFields(3, ['k'.repeat(65_535)])), undefined);
-    switchToVersion4(node);
-    assert.equal(refusalOf(node), undefined);
   });
 
   describe('whose length overflowed in version 3', () => {

@@ -17,7 +17,7 @@ import {
 import { skip } from '../../../test-kit/src/skip.ts';
 import { proxyWrites } from '../../protocol/src/operations/proxy/writes.ts';
 import { systemWrites, writes } from '../../protocol/src/operations/table.ts';
-import { deferral, type LogEntry, legacyRefusal, PREVIOUS_VERSION, SessionMachine } from '../src/index.ts';
+import { deferral, type LogEntry, PREVIOUS_VERSION, SessionMachine } from '../src/index.ts';
 import { edit, effects } from './collection-harness.ts';
 import {
   each,
@@ -75,6 +75,7 @@ describe('the state machine of the previous release', function () {
     const outcomes = new Set<unknown>();
     for (const entry of log) {
       const applied = await apply(current, entry);
+      assert.ok(current.version <= PREVIOUS_VERSION, 'the log must stay at versions that both releases have');
       assert.deepEqual(applied, await apply(previous, entry));
       for (const [position, reply] of applied.replies.entries()) {
         if (!reply.ok) outcomes.add(reply.failure.code);
@@ -108,6 +109,7 @@ describe('the state machine of the previous release', function () {
   });
 
   it('has the same operation codes, and every write that its versions allow', () => {
+    assert.equal(release.MACHINE_VERSION_MAX, PREVIOUS_VERSION);
     assert.deepEqual({ ...operationCodes, ...release.operationCodes }, operationCodes);
     for (const { type } of loggedWrites)
       assert.ok(type in release.operationCodes, `${type} is new, so its since must be above ${PREVIOUS_VERSION}`);
@@ -122,7 +124,7 @@ describe('the state machine of the previous release', function () {
     assert.equal(versionNeededBy(operationCodes[command.type], encodeCommandBody(command)), sinceVersion.helpdeskRole);
   });
 
-  it('refuses entries that name a stream with the same failures, which a node does not propose', async () => {
+  it('refuses entries that name a stream with the same failures', async () => {
     const head = encodeStreamRow({ type: 'head', lastId: 0n, maxDeletedId: 0n, entriesAdded: 0n, nextNumber: 0 });
     const create = effects(edit('s', 'stream', null, [{ type: 'put', ...head }]));
     const source = await openAtVersion(sinceVersion.streams);
@@ -138,15 +140,10 @@ describe('the state machine of the previous release', function () {
       node.done(1, { type: 'restore-begin', restoreId: 'r', mode: 'replace', deletedAfter: null });
       for (const command of commands) assert.equal(node.apply(1, command).ok, false);
       await replay(node.log.entries);
-      assert.throws(() => node.machine.restores.proposalCheck.checkUpload(upload), /streams need/);
-      for (const command of [load, scoped] as readonly Command[]) {
-        const refusal = legacyRefusal(node.machine, operationCodes[command.type], encodeCommandBody(command));
-        assert.equal(refusal?.code, 'NOT_SUPPORTED');
-      }
     }
   });
 
-  it('refuses a per-user limit with a prefix with the same failures, which a node does not propose', async () => {
+  it('refuses a per-user limit with a prefix with the same failures', async () => {
     const labels = { user: 'ann', userLimit: { sessions: 1, whenFull: 'drop-oldest', prefix: 's' } } as const;
     const login = store('s2', labels);
     const plain: Command[] = [
@@ -157,11 +154,8 @@ describe('the state machine of the previous release', function () {
     const node = await openAtVersion(sinceVersion.limitPrefix - 1);
     node.done(1, store('s1'));
     node.done(1, { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: 0 });
-    for (const command of [...plain, ...plain.map((each) => scopedWrite('s', each))]) {
+    for (const command of [...plain, ...plain.map((each) => scopedWrite('s', each))])
       assert.equal(node.failed(1, command).code, 'VALIDATION');
-      const refusal = legacyRefusal(node.machine, operationCodes[command.type], encodeCommandBody(command));
-      assert.equal(refusal?.code, 'NOT_SUPPORTED');
-    }
     await replay(node.log.entries);
   });
 

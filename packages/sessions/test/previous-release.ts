@@ -15,6 +15,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 export interface Release {
   readonly SessionMachine: typeof SessionMachine;
+  readonly MACHINE_VERSION_MAX: number;
   readonly operationCodes: Readonly<Record<string, number>>;
   readonly withThresholds: typeof withThresholds;
 }
@@ -34,7 +35,7 @@ export async function loadPreviousRelease(): Promise<Release> {
     await symlink(join(root, 'packages/protocol/node_modules'), join(directory, 'node_modules'));
     const contents = `
       export { SessionMachine } from '@holdfast/sessions';
-      export { operationCodes } from '@holdfast/protocol';
+      export { MACHINE_VERSION_MAX, operationCodes } from '@holdfast/protocol';
       export { withThresholds } from '@holdfast/base';`;
     const outfile = join(directory, 'release.mjs');
     await build({

@@ -26,7 +26,6 @@ export async function restore(
   try {
     for (const [number, chunk] of chunks.entries()) {
       const command = { type: 'restore-chunk', restoreId: 'r', number, chunk } as const;
-      if (node.machine.version < 4) restores.proposalCheck.checkUpload(command);
       run(command);
     }
     const commit = { type: 'restore-commit', restoreId: 'r', chunks: chunks.length } as const;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { decodeBatch, sinceVersion } from '@holdfast/protocol';
+import { decodeBatch } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
@@ -9,8 +9,8 @@ describe("a write's token and reason in virtual time", () => {
   let leader: Machine;
   let follower: Machine;
 
-  async function start(firstVersion: number = sinceVersion.actors): Promise<void> {
-    cluster = await VirtualCluster.start({ firstVersion });
+  async function start(): Promise<void> {
+    cluster = await VirtualCluster.start();
     leader = cluster.leader?.machine ?? assert.fail();
     follower = cluster.running.find(({ machine }) => machine !== leader)?.machine ?? assert.fail();
     await cluster.complete(cluster.requester(leader).store('a', 1, { user: 'ann' }));
@@ -50,32 +50,19 @@ describe("a write's token and reason in virtual time", () => {
     await assertRecorded(['root', 'ticket 4711']);
   });
 
-  it('are dropped below version 10, and the deletion succeeds', async () => {
-    await start(sinceVersion.actors - 1);
-    assert.equal(await cluster.complete(logOut()), 1);
-    await assertRecorded([null, null]);
-  });
-
-  it('add no byte to the log entry of a SET, and only the name of the token to that of a DEL', async () => {
+  it('are left out of the log entry of a SET, and only the name of the token is in that of a DEL', async () => {
     const lines = ['SET k v', 'SET k v EX 60', 'SET n v NX', 'MSET x 1 y 2', 'HSET h f v', 'EXPIRE k 90', 'DEL k'];
-    const sizesAt = async (version: number): Promise<number[]> => {
-      await start(version);
-      const redis = connectRedis(leader);
-      const { machine } = leader.node?.replica ?? assert.fail();
-      const apply = machine.apply.bind(machine);
-      const sizes: number[] = [];
-      machine.apply = (entry, ...rest) => {
-        if (entry.payload.length > 0 && decodeBatch(entry.payload).commands[0]?.identity)
-          sizes.push(entry.payload.length);
-        return apply(entry, ...rest);
-      };
-      for (const line of lines) await cluster.complete(redis.send(...line.split(' ')));
-      return sizes;
+    await start();
+    const redis = connectRedis(leader);
+    const { machine } = leader.node?.replica ?? assert.fail();
+    const apply = machine.apply.bind(machine);
+    const actors: unknown[] = [];
+    machine.apply = (entry, ...rest) => {
+      const identity = entry.payload.length > 0 ? decodeBatch(entry.payload).commands[0]?.identity : undefined;
+      if (identity !== undefined) actors.push(identity.actor && [identity.actor.by, identity.actor.reason ?? null]);
+      return apply(entry, ...rest);
     };
-    const [before, after] = [await sizesAt(sinceVersion.actors - 1), await sizesAt(sinceVersion.actors)];
-    assert.deepEqual(
-      after.map((size, at) => size - (before[at] ?? 0)),
-      [0, 0, 0, 0, 0, 0, 2 + 'local'.length],
-    );
+    for (const line of lines) await cluster.complete(redis.send(...line.split(' ')));
+    assert.deepEqual(actors, [...new Array(6).fill(undefined), ['local', null]]);
   });
 });

@@ -69,11 +69,9 @@ describe('a step of the wall clocks', () => {
 
   it('is followed after the switch, if the cluster was at an older version', async () => {
     await startWrong(2 * HOUR_MS, sinceVersion.wallOffset - 1);
-    for (const node of cluster.live) {
-      node.machine.version = MACHINE_VERSION_MAX;
-      await cluster.reboot(node);
-      await cluster.converge();
-    }
+    for (const { machine } of cluster.live) machine.version = MACHINE_VERSION_MAX;
+    await cluster.reboot(...cluster.live);
+    await cluster.converge();
     await cluster.run(15_000);
     // Until then, log time was slewed.
     oldEndsAtMs = Number(await send(cluster.node(1), 'PEXPIRETIME', 'old'));
@@ -131,12 +129,6 @@ describe('a step of the wall clocks', () => {
       assert.equal(await send(follower, 'GET', 'login'), '1');
     });
   }
-
-  it('is not guarded by a time term while a node of 0.4.0, which rejects one, may be a member', async () => {
-    await startWrong(0, sinceVersion.timeTerm - 1);
-    const timeTerms = cluster.live.map(({ replica }) => replica.frameInfo().timeTerm);
-    assert.deepEqual(timeTerms, [0, 0, 0]);
-  });
 
   it('changes nothing if it is that of one node, even while another is down', async () => {
     await startWrong(0);

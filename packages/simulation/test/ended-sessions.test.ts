@@ -91,5 +91,5 @@ describe('the history of ended sessions in virtual time', function () {
     checkUntil({ nodes: 1, seconds: 3, faults: ['crash'] }, { checkedEndings: 20, historyGaps: 1 }));
 
   it('names who ended a session and why in seeds, before and after an upgrade', () =>
-    checkUntil({ workload: 'mix', seconds: 6, faults: ['upgrade', 'crash'] }, { namedSenders: 10, unnamedSenders: 1 }));
+    checkUntil({ workload: 'mix', seconds: 6, faults: ['upgrade', 'crash'] }, { namedSenders: 10 }));
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatToken, sinceVersion, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
+import { formatToken, MACHINE_VERSION_MAX, sinceVersion, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
@@ -10,10 +10,16 @@ describe('streams in virtual time', function () {
   let leader: Machine;
   let follower: Machine;
 
-  async function start(firstVersion: number = sinceVersion.streams): Promise<void> {
+  async function start(firstVersion: number = MACHINE_VERSION_MAX): Promise<void> {
     cluster = await VirtualCluster.start({ cleanupIntervalMs: 0, firstVersion });
     leader = cluster.leader?.machine ?? assert.fail();
     follower = cluster.running.find(({ machine }) => machine !== leader)?.machine ?? assert.fail();
+    if (firstVersion >= sinceVersion.actors) return;
+    // Write the log as an earlier release did, without actors.
+    for (const { requests } of cluster.running.map(({ node }) => node.replica)) {
+      const submitWrite = requests.submitWrite.bind(requests);
+      requests.submitWrite = (identity, ...rest) => submitWrite({ ...identity, actor: undefined }, ...rest);
+    }
   }
 
   const send = (line: string, client = connectRedis(follower)) => client.send(...line.split(' ')).then(String);
@@ -75,14 +81,13 @@ describe('streams in virtual time', function () {
     for (const line of ['XACK s g 1', 'XDEL s 1', 'XTRIM s MAXLEN 0']) assert.equal(await sendCommand(line), '1', line);
   });
 
-  it('are consumed by a new consumer after they have filled a quota, which still bounds the pending entries', async () => {
+  it('are consumed by a new consumer after they have filled a quota', async () => {
     await start();
     const quota = { prefix: 's', db: 0, sessionsMax: null, sizeBytesMax: 3_000, evictAfterMs: null };
     await cluster.complete(cluster.requester(leader).execute({ type: 'set-quota', ...quota }));
     await sendCommand('XGROUP CREATE s g 0 MKSTREAM');
     for (let i = 1; i < 60; i += 1) await sendCommand(`XADD s ${i} f v`);
-    for (const line of ['XADD s * f v', 'XREADGROUP GROUP g c STREAMS s >'])
-      assert.match(await sendCommand(line), /OOM/);
+    assert.match(await sendCommand('XADD s * f v'), /OOM/);
     for (let i = 1; i <= 5; i += 1) {
       assert.equal(await sendCommand('XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >'), `s,${i}-0,f,v`);
       for (const line of [`XACK s g ${i}`, `XDEL s ${i}`]) assert.equal(await sendCommand(line), '1');
@@ -94,7 +99,7 @@ describe('streams in virtual time', function () {
     const successor = 'w'.repeat(1_024);
     const repeat = (count: number, args: string) => sendCommand(`EVAL for\ti=1,${count}\tdo\tredis.call(${args})end 0`);
 
-    async function fill(version: number): Promise<void> {
+    async function fill(version?: number): Promise<void> {
       await start(version);
       await sendCommand('XGROUP CREATE s g 0 MKSTREAM');
       await repeat(300, "'XADD','s',i,'f','v'");
@@ -105,7 +110,7 @@ describe('streams in virtual time', function () {
     }
 
     it('deliver small batches, also to a successor with a longer name', async () => {
-      await fill(sinceVersion.smallDeliveries);
+      await fill();
       assert.match(await sendCommand('XREADGROUP GROUP g c STREAMS s >'), /OOM.*with COUNT/);
       assert.equal(await sendCommand(`XAUTOCLAIM s g ${successor} 0 0 COUNT 1`), '2-0,1-0,f,v,');
       assert.equal(await sendCommand(`XCLAIM s g ${successor} 0 2`), '2-0,f,v');
@@ -118,7 +123,7 @@ describe('streams in virtual time', function () {
     });
 
     it('bound the groups and consumers that deliveries add', async () => {
-      await fill(sinceVersion.smallDeliveries);
+      await fill();
       const script = "redis.call('XGROUP','CREATE','s','h',0)redis.call('XGROUP','CREATECONSUMER','s','h','c')";
       assert.match(await sendCommand(`EVAL ${script} 0`), /OOM/);
       for (let round = 1; round <= 7; round += 1)
@@ -133,18 +138,5 @@ describe('streams in virtual time', function () {
       await fill(7);
       assert.match(await sendCommand('XREADGROUP GROUP g c COUNT 1 STREAMS s >'), /OOM/);
     });
-  });
-
-  it('are refused with the reason before the cluster has switched', async () => {
-    await start(sinceVersion.streams - 1);
-    for (const line of [
-      'XGROUP CREATE s g 0 MKSTREAM',
-      "EVAL redis.call('SET','k',1)redis.call('XADD','s',1,'f','v') 0",
-    ])
-      assert.match(
-        await sendCommand(line),
-        /streams need state machine version 7, and the cluster is at 6.*nothing was written/,
-      );
-    assert.deepEqual([await sendCommand('EXISTS s k'), await sendCommand('XREAD BLOCK 10 STREAMS s $')], ['0', 'null']);
   });
 });

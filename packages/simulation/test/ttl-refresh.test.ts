@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { operationCodes } from '@holdfast/protocol';
 import type { Machine } from '../src/cluster/machine.ts';
-import { VirtualCluster, type VirtualClusterOptions } from '../src/cluster/virtual-cluster.ts';
+import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 
 describe('EXPIRE without a condition', function () {
@@ -11,8 +11,8 @@ describe('EXPIRE without a condition', function () {
   /** The operations that the node has proposed. */
   let proposed: number[];
 
-  async function start(options: VirtualClusterOptions = {}): Promise<void> {
-    cluster = await VirtualCluster.start({ nodes: 1, ...options });
+  async function start(): Promise<void> {
+    cluster = await VirtualCluster.start({ nodes: 1 });
     machine = cluster.leader?.machine ?? assert.fail();
     const { requests } = machine.node?.replica ?? assert.fail();
     const submitWrite = requests.submitWrite.bind(requests);
@@ -59,13 +59,6 @@ describe('EXPIRE without a condition', function () {
     assert.match(String(await send('EXPIRE', 'k', '1.5')), /not an integer/);
     assert.equal(await send('PEXPIRE', 'k', '0'), 1);
     assert.equal(await send('EXISTS', 'k'), 0);
-    assert.ok(!proposed.includes(operationCodes.refresh));
-  });
-
-  it('is executed below state machine version 4', async () => {
-    await start({ firstVersion: 3 });
-    await send('SET', 'k', 'v');
-    assert.equal(await send('EXPIRE', 'k', '100'), 1);
     assert.ok(!proposed.includes(operationCodes.refresh));
   });
 });

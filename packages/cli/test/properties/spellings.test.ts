@@ -117,7 +117,9 @@ describe('files that a person writes', function () {
     if (name === 'start' || name === 'proxy') return serves(line);
     if (kind === 'PEM') return reachesRedis(name, line);
     const { exitCode, stderr } = await connectedIo().run(line);
-    return { works: exitCode === 0, stderr };
+    // The sample directory has the newest version, which `downgrade` refuses once it has decrypted the data.
+    const hasDecrypted = name === 'downgrade' && stderr.includes('has switched to state machine version');
+    return { works: exitCode === 0 || hasDecrypted, stderr };
   }
 
   for (const [name, kind, prefix] of [

@@ -49,7 +49,10 @@ export function routeOf(operation: Operation, backend: HttpBackend): Route {
     async handle(request) {
       const { timeoutMs, requestId, reason, ...given } = readQuery(request.query, parameters);
       const { id, ...others } = given;
-      if (!backend.hasStarted()) throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
+      if (!backend.hasStarted()) {
+        const problem = (await backend.notReady('read', false)) ?? 'this node is starting';
+        throw new RequestError({ code: 'NOT_READY', problem });
+      }
       const { requester } = request;
       // Authorize before the body is read. A deletion whose filter matches nothing submits no write, so without this
       // check it would skip authorization.

@@ -111,7 +111,7 @@ export class ClusterServices {
     this.#historyCopier.start();
   }
 
-  /** Call it when startup has completed. */
+  /** Call it when this node has committed its first entry. */
   serve(): void {
     this.joins.start();
     this.majority.serve();

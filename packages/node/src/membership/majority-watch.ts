@@ -84,7 +84,7 @@ export class MajorityWatch {
     this.#logged = waiting;
   }
 
-  /** Call it when startup has completed. */
+  /** Call it when this node has committed its first entry. */
   serve(): void {
     this.#isServing = true;
     this.leaderChanged();

@@ -148,7 +148,7 @@ export class Failover implements FailoverSink {
 
 /** Whether every member gives the same response. Status, statistics and backups belong to one node. */
 function isReplicated({ type }: Query): boolean {
-  // These do not encode the prefix of a token's scope, so a peer would answer for all keys. An older peer lacks them too.
+  // These do not encode the prefix of a token's scope, so a peer would answer for all keys.
   if (type === 'history' || type === 'history-since') return false;
   const definition = definitionOf(type);
   return definition.kind === 'query' && (definition.isQuick === true || definition.access === 'read');

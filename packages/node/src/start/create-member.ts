@@ -77,7 +77,7 @@ export function createMember(
 
 /**
  * Whether this start creates a new cluster with one node. Such a cluster begins at the oldest state machine version and
- * then upgrades. `holdUpgrade` would keep it there for nothing, since a new cluster has no release to roll back to, so
+ * then upgrades. `holdUpgrade` would stop that early for nothing, since a new cluster has no release to roll back to, so
  * the option is ignored. Nodes that bootstrap together need no such exception, because they begin at a version that
  * they all support.
  */

@@ -51,8 +51,6 @@ export class SubscriptionFeed {
 
   async #sendChanges(): Promise<'applied' | 'gap' | 'failed'> {
     if (!this.hasStarted) this.#stream = Math.floor(this.#random() * 2 ** 32);
-    // Shard channels are sent last (`#take` pops from the end). A peer of an older release rejects them, and this order
-    // lets it apply the other subscriptions first.
     const pending = subscriptionKinds.flatMap((kind) => {
       const names = [...(this.hasStarted ? this.#changed[kind] : this.#channels[kind].audiences.keys())];
       this.#changed[kind].clear();

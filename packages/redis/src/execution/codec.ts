@@ -67,7 +67,7 @@ function packUnits(units: readonly Unit[], marksBulk = false): Packed[] {
     version,
     watched?.map(({ id, revision, expiresAt }) => [id, revision, expiresAt]) ?? null,
     calls.map((call) => [call.database, ...(omitsScripts ? argumentsBySha(call) : call.args).map(packArgument)]),
-    // Older nodes ignore `isNoTouch`, but refuse a null before it. `shared` only adds the keys read to the output.
+    // The decoder refuses a null before `isNoTouch`. `shared` only adds the keys read to the output.
     ...(isNoTouch ? [tracking ?? 'shared', true] : tracking === undefined ? [] : [tracking]),
   ]);
   if (omitsScripts || marksBulk) return [packed, resultBytes ?? null, omitsScripts === true];
@@ -145,7 +145,6 @@ export function encodeOutput(
   tookMs = 0,
   isWritten = false,
 ): Uint8Array {
-  // Sharded messages have a separate field, because a 0.3.0 node would deliver them to plain channels.
   const sharded = outcomes.map((outcome) => packPublications(outcome, true));
   const hasSharded = sharded.some(({ length }) => length > 0);
   return encodeArray([

@@ -85,6 +85,7 @@ export class Maintenance {
       machineVersionMax: machine().versions.max,
       holdUpgrade: settings.holdUpgrade === true,
       upgradeWaitsFor: this.versions.awaitedMembers,
+      upgradeBlocksClients: this.versions.wait !== undefined,
     }));
   }
 

@@ -6,8 +6,8 @@ import type { SessionRecord } from '@holdfast/sessions';
 export type CountedSession = Pick<SessionRecord, 'id' | 'idHash' | 'createdRevision' | 'sizeBytes'>;
 
 /**
- * Limits the total size of the sessions in one `access` command, which replicates their read counts. Before state
- * machine version 4, updating a read count rewrites the whole session on every node.
+ * Limits the total size of the sessions in one `access` command, which replicates their read counts. While a backup is
+ * being merged in, updating a read count rewrites the whole session on every node.
  */
 const commandBytes = new Threshold('replica.accessCommandBytes', 8 * 1_048_576, [256, 8_192]);
 

@@ -1,5 +1,5 @@
 /**
- * Up to state machine version 3, a full deduplication table refuses writes. Old logs and mixed-version clusters depend
+ * Up to state machine version 3, a full deduplication table refuses writes. Old logs depend
  * on these exact decisions and texts.
  */
 import { limits } from '@holdfast/protocol';

@@ -2,7 +2,6 @@
 
 import { viewOf } from '@holdfast/base';
 import {
-  type CollectionKind,
   checkCommand,
   checkLegacyLimits,
   excerpt,
@@ -83,13 +82,12 @@ export function checkRecords(records: readonly SessionRecord[], version: number,
   return audit.checksum;
 }
 
-/** Returns the collection's kind if the record is a collection's root. @throws {RequestError} VALIDATION */
-export function checkStructure(record: SessionRecord): CollectionKind | undefined {
+/** @throws {RequestError} VALIDATION */
+function checkStructure(record: SessionRecord): void {
   checkCounters(record);
-  if (!isHiddenId(record.id) && record.collectionBytes === 0) return undefined;
+  if (!isHiddenId(record.id) && record.collectionBytes === 0) return;
   try {
-    const summary = summarize(record);
-    return summary !== undefined && 'kind' in summary ? summary.kind : undefined;
+    summarize(record);
   } catch (error) {
     throw invalidChunk(`a collection is malformed: ${problemOf(error)}`);
   }

@@ -99,7 +99,7 @@ export function runRestoreCopy(context: Context, command: RestoreCopyCommand): R
 }
 
 /** Each restore reserves collection IDs and revisions, which must stay safe integers. */
-export function refuseIfExhausted({ collections, revision }: MachineState): Failure | undefined {
+function refuseIfExhausted({ collections, revision }: MachineState): Failure | undefined {
   if (collections.nextId + COLLECTION_IDS_PER_RESTORE <= COUNTER_MAX && revision <= COUNTER_MAX) return undefined;
   return {
     code: 'VALIDATION',

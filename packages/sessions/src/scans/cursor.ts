@@ -34,8 +34,7 @@ function idOf(cursor: string): string | undefined {
 function checkOf(id: string, filter: ListFilter, secret: string): string {
   const conditions = Object.entries(filter)
     .filter(([, value]) => value !== undefined)
-    // Release 0.6.0 restricts a list to Redis database 0 with this `excludedPrefix`. Hash every `scope` that way, so
-    // that its nodes accept our cursors.
+    // Hash every `scope` alike, as the previous release does, so that a cursor stays valid through an upgrade.
     .map(([name, value]): [string, unknown] => (name === 'scope' ? ['excludedPrefix', '\u0010'] : [name, value]))
     .sort(([left], [right]) => (left < right ? -1 : 1));
   const { bytes, length } = utf8(JSON.stringify([secret, conditions, id]));

@@ -18,7 +18,7 @@ import { checkPreamble, preambles } from './snapshot-preamble.ts';
 import { generationsOf } from './state-audit.ts';
 
 const CLIENT_ID_BYTES = 16;
-/** Rows are buffered until they fill this many segments, then sorted and written. Older nodes send them unsorted. */
+/** Rows are buffered until they fill this many segments, then sorted and written. Older backups have them unsorted. */
 const BUFFERED_SEGMENTS = 2;
 
 /**

@@ -61,9 +61,7 @@ export class RunningNode {
     const fail = (violation: Violation): void => void (incarnation.isAlive && world.fail(violation));
     watchRemovals(this.replica, isReachable, fail);
     watchResponses(this.replica, world.requestIds, this.#fire, fail);
-    watchWrites(this.replica, (identity, input) =>
-      world.model.noteWrite(identity, input, this.replica.machine.version),
-    );
+    watchWrites(this.replica, (identity, input) => world.model.noteWrite(identity, input));
     const countRefusal = (): void => {
       world.counts.copiesRefusedByPeers += 1;
     };

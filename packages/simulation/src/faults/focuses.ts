@@ -3,7 +3,7 @@
  * draws seldom produce. So by default each seed starts from a focus, adds random workloads and faults, and lowers
  * random thresholds (the product's internal limits and intervals).
  */
-import { sinceVersion } from '@holdfast/protocol';
+import { PREVIOUS_VERSION } from '@holdfast/sessions';
 import { Random } from '../world/random.ts';
 import { type FaultKind, slowFaultKinds, type WorkloadKind, workloadKinds } from './kinds.ts';
 
@@ -251,7 +251,7 @@ const focuses: readonly Focus[] = [
     workload: 'streams',
     faults: ['upgrade', 'transfer'],
     faultEveryMs: 700,
-    fixed: { ...quick(40), firstVersion: sinceVersion.streams - 1 },
+    fixed: { ...quick(40), firstVersion: PREVIOUS_VERSION },
   },
   { ...stores, nodes: 1, faults: [] },
   { ...stores, nodes: 1, faults: ['slow-disk', 'stream-reset', 'kill'] },
@@ -276,7 +276,7 @@ const focuses: readonly Focus[] = [
     ...policies,
     faults: ['upgrade', 'transfer'],
     faultEveryMs: 500,
-    fixed: { ...quick(60), firstVersion: sinceVersion.policies - 1 },
+    fixed: { ...quick(60), firstVersion: PREVIOUS_VERSION },
   },
   {
     ...three,

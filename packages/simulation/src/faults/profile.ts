@@ -1,4 +1,5 @@
 import { limits, MACHINE_VERSION_MAX } from '@holdfast/protocol';
+import { PREVIOUS_VERSION } from '@holdfast/sessions';
 import { Random } from '../world/random.ts';
 import { type TriggerKind, triggerKinds } from '../world/triggers.ts';
 import { type Focus, focusOf } from './focuses.ts';
@@ -75,7 +76,10 @@ export interface Profile {
   readonly proxyShare: number;
   /** The size of the pages that store hashes, lists and other collections. */
   readonly pageBytes: number;
-  /** The state machine version before any upgrade. */
+  /**
+   * The state machine version at which the cluster forms. If it is too old to be served, the cluster leaves it before
+   * the workload starts: see `old-log.ts`.
+   */
   readonly firstVersion: number;
   /** If false, nodes use the memory engine, which restarts from snapshot files. */
   readonly hasDiskEngine: boolean;
@@ -270,9 +274,11 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
     leaseReads: random.chance(0.3) || options.leaseReads === true,
     leaselessMachines: leases.pick([[], [], [], ['m2'], ['m1', 'm3']]),
     leasePromiseMs: leases.pick([20, 80, 80, 300]),
-    // Runs that check latency start on the newest version, because they use a proxy, which would have to wait for the
-    // upgrade.
-    firstVersion: faults.has('upgrade') && !isTimed ? MACHINE_VERSION_MAX - 1 - random.below(7) : MACHINE_VERSION_MAX,
+    // Half of the upgrades start at the previous release's version, and the others at an older one.
+    firstVersion:
+      faults.has('upgrade') && !isTimed
+        ? Math.min(PREVIOUS_VERSION, 1 + random.below(2 * (PREVIOUS_VERSION - 1)))
+        : MACHINE_VERSION_MAX,
     pageBytes: random.pick([128, 128, 256]),
     hasDiskEngine: random.chance(0.75),
     blockBytes: random.pick([256, 512, 2_048]),

@@ -121,7 +121,7 @@ export class TimeChecker {
         (voter) => voter.incarnation.isAlive && voter.term >= Math.max(1, this.#electedTerm),
       );
       const quorum = (voters.length >> 1) + 1;
-      if (present.length - running.length >= quorum || machine.version < sinceVersion.timeTerm) {
+      if (present.length - running.length >= quorum || machine.version < sinceVersion.stepBack) {
         const start: Start = { sinceMs: own.startedAtMs, quorum, clocks: [] };
         const readClocks = (): void => {
           start.clocks = present.map(({ clock }) => clock.wallErrorsSince(own.startedAtMs));

@@ -1,4 +1,3 @@
-import { sinceVersion } from '@holdfast/protocol';
 import { commandGroups } from '@holdfast/redis/simulated';
 import { idOf } from '@holdfast/redis/values';
 import { Violation } from '../invariants/violation.ts';
@@ -285,11 +284,8 @@ export class RedisCaller implements Caller {
     if (!(error instanceof Error)) return 'answered';
     const isWhole = reply === error || (isUnchecked && [reply].flat().every((item) => item instanceof Error));
     const isForbidden = principal.role !== 'root' && isWhole && /^(NOPERM|EXECABORT)/.test(error.message);
-    const { world, isCalm } = this.#ports;
-    const needed = commands[0]?.[0]?.startsWith('session.') ? sinceVersion.keyUsers : sinceVersion.exactText;
-    const mayBeOutdated = !isCalm && world.profile.firstVersion < needed && /version/.test(error.message);
     const ofUser = userWriteOf(unit);
     const isInvalid = ofUser !== undefined && !isValid(ofUser);
-    return isRefusal(error) || isForbidden || mayBeOutdated || isInvalid ? 'refusedWrites' : 'answered';
+    return isRefusal(error) || isForbidden || isInvalid ? 'refusedWrites' : 'answered';
   }
 }

@@ -16,7 +16,6 @@ import {
   mayBeApplied,
   type Request,
   type RequestOf,
-  sinceVersion,
 } from '@holdfast/protocol';
 import { Violation } from '../invariants/violation.ts';
 import { matches, show } from '../model/compare.ts';
@@ -257,15 +256,13 @@ export class SessionCaller implements Caller {
 
   /** Whether a failure, such as CONFLICT, must match the model. All other failures are refusals or unknown outcomes. */
   #isVerdict(request: Request, failure: Failure): boolean {
-    const { principal, world, isCalm } = this.#ports;
+    const { principal, isCalm } = this.#ports;
     const isUnjustified = isCalm
       ? !this.#mayRefuse(request, failure)
       : failure.code === 'FORBIDDEN' && principal.role === 'root';
     if (isUnjustified) throw new Violation('valid writes succeed', `${show(request)} fails with ${show(failure)}`);
     if (failure.code !== 'VALIDATION') return verdicts.includes(failure.code);
-    // Older state machine versions refuse some inputs that the model accepts, so do not compare those failures.
-    const mayBeOutdated = !isCalm && world.profile.firstVersion < sinceVersion.exactText;
-    return isWrite(request) && createdInFutureMs(failure) === undefined && !mayBeOutdated;
+    return isWrite(request) && createdInFutureMs(failure) === undefined;
   }
 
   /** Whether a healthy cluster may have a reason for this failure. */
@@ -283,9 +280,6 @@ export class SessionCaller implements Caller {
         return (
           request.type === 'txn' || 'sessions.commandWorkBytes' in thresholds || inputBytesMax === limits.valueBytesMax
         );
-      case 'NOT_SUPPORTED':
-        // The key may have become a stream, which `read-members` refuses if `entriesOnly` is omitted.
-        return request.type === 'read-members' && request.entriesOnly === undefined;
       case 'VALIDATION':
         return isWrite(request) || request.type === 'read-members';
       default:

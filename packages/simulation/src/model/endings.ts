@@ -1,13 +1,5 @@
 /** Which endings the history of ended sessions must and may contain. */
-import {
-  type Actor,
-  type EffectsCommand,
-  type EndCause,
-  type HistoryItem,
-  type RequestOf,
-  sinceVersion,
-  type TxnOperation,
-} from '@holdfast/protocol';
+import type { Actor, EffectsCommand, EndCause, HistoryItem, RequestOf, TxnOperation } from '@holdfast/protocol';
 import { idOf, keyOf } from '@holdfast/redis/values';
 import type { History, Session } from './history.ts';
 
@@ -37,9 +29,8 @@ export class Endings {
   add(ended: readonly Ended[], actor: Actor | undefined): void {
     for (const { id, session, cause } of ended) {
       if (session.user === null) continue;
-      const { timeMs, version } = this.#history.at();
-      const addresses =
-        version < sinceVersion.actors ? [] : session.tags.flatMap((tag) => /^address:(.*)/s.exec(tag)?.[1] ?? []);
+      const { timeMs } = this.#history.at();
+      const addresses = session.tags.flatMap((tag) => /^address:(.*)/s.exec(tag)?.[1] ?? []);
       this.#endings.push(
         cause === 'expired' ? expiryOf(id, session) : { ...endingOf(id, session, cause, timeMs), ...actor, addresses },
       );

@@ -136,9 +136,7 @@ export class Model {
     this.#accounts.clear();
   }
 
-  /** @param version the state machine version of the replica that has received the write */
-  noteWrite(identity: RequestIdentity, input: Uint8Array | undefined, version: number): void {
-    this.actors.noteSubmission(identity, version);
+  noteWrite(identity: RequestIdentity, input: Uint8Array | undefined): void {
     if (input !== undefined) this.#inputs.set(requestIdOf(identity), input);
   }
 
@@ -232,7 +230,6 @@ export class Model {
   #follow(command: Command, step: Step, hasChanged: boolean): void {
     const { identity, reply } = step;
     const id = identity && requestIdOf(identity);
-    this.actors.checkVersion(identity, step.version);
     const isRepeat = id !== undefined && this.#applied.has(id);
     if (hasChanged && (isRepeat || !reply.ok)) {
       throw new Violation(isRepeat ? 'commands once' : 'errors are true', `${show(command)} writes: ${show(reply)}`);
@@ -305,13 +302,13 @@ export class Model {
     account?.apply({ order, hasWritten: write.changes.size > 0, expected, isPartial: left > 0 });
   }
 
-  /** A deletion by user can miss unindexed sessions. Before version 4, it also stops at a byte limit. */
-  #mayMissSessions(command: ClientCommand | RefreshCommand, { version, revision }: Step): boolean {
+  /** A deletion by user can miss unindexed sessions. */
+  #mayMissSessions(command: ClientCommand | RefreshCommand, { revision }: Step): boolean {
     if (command.type !== 'delete-by-user' && command.type !== 'revoke-sessions' && command.type !== 'revoke-keys')
       return false;
     const inEveryScope = new Write(this.#history.at(), revision);
     inEveryScope.run({ type: 'delete-by-user', user: command.user });
-    return version < 4 || inEveryScope.changes.size > limits.sessionsPerUserMax;
+    return inEveryScope.changes.size > limits.sessionsPerUserMax;
   }
 
   /** Drops the last `left` keys from a deletion that stopped before reaching them. */

@@ -17,20 +17,6 @@ export const requestBugs: readonly PlantedBug[] = [
     foundBy: ['errors are true', ...wrongReplies],
   },
   {
-    name: "a token's name is logged before the switch to version 10",
-    source: 'a held upgrade must leave a log that the previous release can read',
-    breaks: 'a node of the previous release stops at the entry',
-    patches: [
-      {
-        file: 'packages/replica/src/writes/proposals.ts',
-        find: 'isDropped ? withoutActor(identity) : identity',
-        replace: 'identity',
-      },
-    ],
-    options: { workload: 'mix', faults: ['upgrade'] },
-    foundBy: ['the log names the sender', 'a node stops only for its disk'],
-  },
-  {
     name: 'a watch resumes at the start of a revision',
     source: 'written without reading the workloads',
     breaks: 'events before its cursor are reported again',

@@ -1,4 +1,3 @@
-import { sinceVersion } from '@holdfast/protocol';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
@@ -74,7 +73,7 @@ export class StreamWorkload implements Scenario {
     const key = `${random.pick(tenantPrefixes.streams)}${this.#target.nowMs()}:${this.#count++}`;
     const producer = new ReconnectingClient(this.#world, this.#target);
     const connect = () => new ReconnectingClient(this.#world, simulatedTarget(this.#world, machines, random, key));
-    // These readers start before the stream exists, so they may also wait through the upgrade that enables streams.
+    // These readers start before the stream exists.
     const readers = [1, 100].map((limit) => this.#follow(connect(), key, limit, count));
     const groups = ['mail', 'audit'].slice(random.below(3));
     for (const group of groups) await this.#retry(producer, `XGROUP CREATE ${key} ${group} 0 MKSTREAM`);
@@ -122,7 +121,6 @@ export class StreamWorkload implements Scenario {
       const script = `EVAL return(redis.call(unpack(ARGV))) 0 ${command}`;
       const outcome = await this.#send(redis, ...this.#random.pick([[command], [script], [command, `XLEN ${key}`]]));
       if (typeof outcome === 'string') continue;
-      if (!this.#hasStreams) throw new Violation('streams wait for the upgrade', `${command} has succeeded`);
       return `${[outcome.reply].flat()[0]},n,${value}`;
     }
   }
@@ -189,10 +187,6 @@ export class StreamWorkload implements Scenario {
     const error = [outcome.reply].flat().find((item) => item instanceof Error);
     if (error === undefined || error.message.startsWith('BUSYGROUP')) return outcome;
     throw new Violation('valid writes succeed', `${commands} returns ${show(error)}`);
-  }
-
-  get #hasStreams(): boolean {
-    return this.#world.model.history.at().version >= sinceVersion.streams;
   }
 }
 

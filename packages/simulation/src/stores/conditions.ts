@@ -1,5 +1,4 @@
 /** What an operator knows about a run that limits the stores' guarantees, as the manual states them. */
-import { sinceVersion } from '@holdfast/protocol';
 import type { FaultKind } from '../faults/kinds.ts';
 import type { World } from '../world/world.ts';
 import type { Call } from './calls.ts';
@@ -18,17 +17,14 @@ export class Conditions {
   readonly hasRestores: boolean;
   /** Sessions track fewer fields than the applications change, so `reject` may report false conflicts. */
   readonly hasFalseConflicts: boolean;
-  /** The cluster can limit a user's sessions within a prefix from the start. */
-  readonly hasPrefixLimits: boolean;
   readonly #world: World;
   readonly #hasClockFaults: boolean;
 
   constructor(world: World) {
-    const { workload, thresholds, faults, firstVersion } = world.profile;
+    const { workload, thresholds, faults } = world.profile;
     this.#world = world;
     this.hasRestores = workload === 'restores';
     this.hasFalseConflicts = 'sessions.fieldRevisions' in thresholds;
-    this.hasPrefixLimits = firstVersion >= sinceVersion.limitPrefix;
     this.#hasClockFaults = clockFaults.some((kind) => faults.has(kind));
   }
 
@@ -47,7 +43,7 @@ export class Conditions {
   mayRestore(deletion: Call, read: Call): boolean {
     if (!this.hasRestores) return false;
     const { model, profile } = this.#world;
-    if (!this.hasPrefixLimits || 'sessions.missedDeletionBytes' in profile.thresholds) return true;
+    if ('sessions.missedDeletionBytes' in profile.thresholds) return true;
     const restores = [...model.oracle.restores.values()].slice(0, read.restoresStarted);
     // A replacement drops sessions without tombstones, so a deletion before the next registration leaves no record.
     const replacement = restores.findIndex(({ mode }) => mode === 'replace');

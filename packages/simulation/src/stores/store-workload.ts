@@ -169,9 +169,7 @@ export class StoreWorkload implements Scenario {
     while (!this.#isOver) {
       // New users keep coming, because a logout with an unknown outcome excuses every later loss of its user.
       if (users.length === 0 || random.chance(0.35)) {
-        // Before the cluster decides limits within a prefix, they are exact only for a user with one application.
-        const length = this.#conditions.hasPrefixLimits ? 2 : 1;
-        const applications = Array.from({ length }, () => random.pick(this.#applications));
+        const applications = Array.from({ length: 2 }, () => random.pick(this.#applications));
         users.push({ name: `visitor-${users.length}`, applications });
       }
       if (isMain && random.chance(0.12)) this.#spawn(this.#disturbLink());

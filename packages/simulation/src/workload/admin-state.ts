@@ -1,12 +1,5 @@
 /** Tokens and a quota, which are written once the cluster has formed and must outlast every later phase of a run. */
-import {
-  type CreateTokenCommand,
-  formatToken,
-  type Request,
-  sinceVersion,
-  TOKEN_SECRET_BYTES,
-  verifierOf,
-} from '@holdfast/protocol';
+import { type CreateTokenCommand, formatToken, type Request, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Violation } from '../invariants/violation.ts';
 import { matches, show } from '../model/compare.ts';
@@ -43,19 +36,15 @@ export async function writeAdminState(world: World, cluster: Cluster): Promise<(
     send({ type: 'set-quota', ...quota }),
   ]);
   if (written.includes(false) || !(await send({ type: 'revoke-token', name: 'revoked' }))) return undefined;
-  // Only a cluster that has switched to its version accepts this role.
   const hasHelpdesk = await send({ ...creation('helpdesk'), role: 'helpdesk' });
   return async () => {
     // Replay the creation under its old request ID. That must not bring the revoked token back.
     await send(revoked, requestId);
     for (const { machine, node } of cluster.running) {
-      const { tokens, quotas, version } = node.replica.machine;
+      const { tokens, quotas } = node.replica.machine;
       const role = tokens.get('helpdesk')?.role;
-      if (role === undefined ? hasHelpdesk : role !== 'helpdesk' || version < sinceVersion.helpdeskRole)
-        throw new Violation(
-          'tokens and quotas last',
-          `${machine.who} at version ${version} has the helpdesk as ${role}`,
-        );
+      if (role === undefined ? hasHelpdesk : role !== 'helpdesk')
+        throw new Violation('tokens and quotas last', `${machine.who} has the helpdesk as ${role}`);
       const actual = {
         kept: tokens.get('kept') ?? null,
         revoked: tokens.get('revoked') ?? null,

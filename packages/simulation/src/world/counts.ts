@@ -167,7 +167,6 @@ export function newCounts() {
     historyGaps: 0,
     /** Deletions that the log has with their token and reason, and those that came too early for that. */
     namedSenders: 0,
-    unnamedSenders: 0,
   };
 }
 
