@@ -1,11 +1,12 @@
 /** Finds the reasons why a user may still be logged in after a deletion by user. */
-import { Selection } from '@holdfast/client/internal';
+import { Selection, similarUsers } from '@holdfast/client/internal';
 import { isRequestError, type ListFilter, type ListItem, locate, loginKeyOf } from '@holdfast/protocol';
 import { betterAuthPrefixes, betterAuthWarnings, isBetterAuthKey } from './better-auth-keys.ts';
 import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 import { definedOf } from './parse.ts';
 import { SessionGroups } from './policies/session-groups.ts';
+import { describeSimilarUser } from './similar-users.ts';
 
 /** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
 const EXAMINED_MAX = 10_000;
@@ -117,25 +118,15 @@ async function otherSpellings(
   seen: readonly ListItem[],
 ): Promise<string[]> {
   const { user, prefix, db } = deletion;
-  const [bare, folded] = [user.trim(), user.trim().toLowerCase()];
-  const spellings = new Set([
-    ...[bare, folded, bare.toUpperCase(), folded.replace(/^./u, (first) => first.toUpperCase())],
-    ...[' ', '\r', '\n'].map((space) => bare + space),
-    ...seen.flatMap(({ metadata }) => metadata.user ?? []).filter((other) => other.trim().toLowerCase() === folded),
-  ]);
-  const warnings: string[] = [];
-  for (const other of spellings) {
-    if (other === user || other === '' || warnings.length === SPELLINGS_NAMED_MAX) continue;
-    const selection = new Selection(client, definedOf({ user: other, prefix }), db);
-    const count = await selection.count(call).catch((error: unknown) => {
-      // A spelling can be too long for a user.
-      if (isRequestError(error) && error.code === 'TOO_LARGE') return 0;
-      throw error;
-    });
-    if (count === 0) continue;
-    warnings.push(
-      `the user ${JSON.stringify(other)} differs only in letter case or white space, and still has ${count} ${count === 1 ? 'session' : 'sessions'}`,
-    );
-  }
-  return warnings;
+  const counts = new Map<string, number>();
+  const hasSessions = async (other: string): Promise<boolean> => {
+    const count = await new Selection(client, definedOf({ user: other, prefix }), db).count(call);
+    counts.set(other, count);
+    return count > 0;
+  };
+  const seenUsers = seen.flatMap(({ metadata }) => metadata.user ?? []);
+  return (await similarUsers(user, hasSessions, seenUsers)).slice(0, SPELLINGS_NAMED_MAX).map((other) => {
+    const count = counts.get(other);
+    return `${describeSimilarUser(other)}, and still has ${count} ${count === 1 ? 'session' : 'sessions'}`;
+  });
 }

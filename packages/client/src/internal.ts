@@ -11,6 +11,7 @@ export {
 } from './identity/identity.ts';
 export { Operations } from './operations/operations.ts';
 export { Selection } from './operations/selection.ts';
+export { similarUsers } from './operations/similar-users.ts';
 export { nodeListOption, proxyOption, type RelayOptions, senderOption, toolOption } from './options.ts';
 export type { ResponseDecoder } from './requests/open-request.ts';
 export { GracefulAbort } from './requests/signal-watch.ts';

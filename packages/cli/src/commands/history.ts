@@ -3,11 +3,12 @@ import { describeEnding, historyDocument, parseFilterTime } from '@holdfast/api-
 import { formatTime } from '@holdfast/base';
 import { DATABASES_MAX, type HistoryItem, limits, type UserHistory } from '@holdfast/protocol';
 import type { Command } from 'commander';
-import { clusterCommand, withClient } from '../command.ts';
+import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 import { type Cell, type Output, text } from '../output.ts';
 import { integerOption, usageError } from '../parse.ts';
+import { similarHistoryWarnings } from '../similar-users.ts';
 import { listSince, type SinceOptions } from './history-since.ts';
 
 interface HistoryOptions extends Omit<SinceOptions, 'since'>, Partial<Pick<SinceOptions, 'since'>> {
@@ -62,6 +63,8 @@ export function historyCommand(io: Io): Command {
         const history = await client.endedSessions(user, { db, prefix, limit, cursor });
         if (output.json) output.document(historyDocument(user, history, output.wallOffsetMs));
         else print(output, user, history);
+        if (cursor === undefined && history.items.every((item) => item.user === null))
+          warnAfterResult(io, options, await similarHistoryWarnings(client, user, { db, prefix }));
       });
     });
 }

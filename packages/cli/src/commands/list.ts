@@ -9,6 +9,7 @@ import {
   checkQuery,
   decodeStored,
   isUnusedTransition,
+  type ListFilter,
   type ListItem,
   limits,
   locate,
@@ -24,10 +25,11 @@ import {
   otherDatabaseWarnings,
   withFilterOptions,
 } from '../filter-options.ts';
-import type { Io } from '../io.ts';
+import type { Io, SessionClient } from '../io.ts';
 import { type Output, size, text } from '../output.ts';
 import { integerOption } from '../parse.ts';
 import { idCell } from '../session-ids.ts';
+import { similarSessionsWarnings } from '../similar-users.ts';
 
 interface ListOptions extends FilterOptions {
   readonly limit: number;
@@ -54,9 +56,16 @@ export function listCommand(io: Io): Command {
         if (output.json) output.document({ items: items.map((item) => documentOf(item, output)), cursor });
         else printTable(output, items, options);
         if (cursor !== null && !output.json) output.hint(`more: repeat with --cursor ${cursor}`);
-        if (items.length === 0) warnAfterResult(io, options, await otherDatabaseWarnings(client, filter, options));
+        if (items.length === 0) warnAfterResult(io, options, await whyEmpty(client, filter, options));
       });
     });
+}
+
+async function whyEmpty(client: SessionClient, filter: ListFilter, options: FilterOptions): Promise<string[]> {
+  return [
+    ...(await otherDatabaseWarnings(client, filter, options)),
+    ...(await similarSessionsWarnings(client, filter, options.db)),
+  ];
 }
 
 function documentOf(item: ListItem, { wallOffsetMs }: Output): object {
@@ -127,7 +136,7 @@ export function countCommand(io: Io): Command {
         else output.line(`${'users' in totals ? totals.users : totals.count}`);
         if ('users' in totals && totals.withoutUser > 0 && !output.json)
           output.hint(`sessions without a user: ${totals.withoutUser} of ${totals.count}`);
-        if (totals.count === 0) warnAfterResult(io, options, await otherDatabaseWarnings(client, filter, options));
+        if (totals.count === 0) warnAfterResult(io, options, await whyEmpty(client, filter, options));
       });
     });
 }
