@@ -1,5 +1,5 @@
 /** Says in words why a session ended, for the command line, the HTTP API and the dashboard. */
-import type { EndCause, HistoryItem } from '@holdfast/protocol';
+import { type EndCause, type HistoryItem, packageReasons } from '@holdfast/protocol';
 
 const causes: Readonly<Record<EndCause, string>> = {
   deleted: 'deleted by its ID, as at a logout',
@@ -20,26 +20,16 @@ const causes: Readonly<Record<EndCause, string>> = {
 /** The causes that only say by which command somebody ended the session. A token's name and a reason say more. */
 const deletions: readonly EndCause[] = ['deleted', 'deleted-by-filter', 'revoked', 'revoked-one', 'revoked-others'];
 
-/** The reasons that the login packages give. */
-const packageReasons: ReadonlyMap<string, string> = new Map([
-  ['logout', 'logged out'],
-  ['other-device', "ended from another of the user's devices"],
-  ['password-change', 'password changed'],
-  ['account-deleted', 'account deleted'],
-  ['replaced', 'another user logged in at this browser'],
-  ['impersonation-end', 'the impersonation ended'],
-  ['application', 'ended by the application'],
-]);
-
 /**
- * Always names the token if it is known, because anybody who may end a session can give a package's reason. A cause of a
+ * Always names the token if it is known, because any Redis client can give a package's reason. A cause of a
  * later release is its own description.
  */
-export function describeEnding({ cause, by, reason }: Pick<HistoryItem, 'cause' | 'by' | 'reason'>): string {
+export function describeEnding(item: Pick<HistoryItem, 'cause' | 'by' | 'reason' | 'isOperatorReason'>): string {
+  const { cause, by, reason, isOperatorReason } = item;
   const described = causes[cause] ?? cause;
   if (by === null) return described;
   const quoted = reason === null ? '' : `: ${JSON.stringify(reason)}`;
   if (!deletions.includes(cause)) return `${described} (by ${by}${quoted})`;
-  const known = packageReasons.get(reason ?? '');
+  const known = isOperatorReason ? undefined : packageReasons.get(reason ?? '');
   return known === undefined ? `ended by ${by}${quoted}` : `${known} (by ${by})`;
 }

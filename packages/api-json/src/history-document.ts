@@ -18,7 +18,7 @@ export function historySinceDocument(user: string | undefined, history: RecentHi
 }
 
 function historyItemDocument(item: HistoryItem, wallOffsetMs: number): object {
-  const { cause, by, reason, user, device, addresses, db } = item;
+  const { cause, by, reason, user, device, addresses, db, application = null } = item;
   return {
     endedAt: timeOf(item.endedAt, wallOffsetMs),
     cause,
@@ -29,6 +29,7 @@ function historyItemDocument(item: HistoryItem, wallOffsetMs: number): object {
     device,
     addresses,
     db,
+    application,
     createdAt: timeOf(item.createdAt, wallOffsetMs),
     lastAccessedAt: timeOf(item.lastAccessedAt, wallOffsetMs),
   };

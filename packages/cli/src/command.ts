@@ -1,5 +1,13 @@
 /** Shared by all commands: strict parsing, and the options for connecting to a cluster. */
-import { type Answers, type ClientCommand, checkCommand, checkReason, limits, type Request } from '@holdfast/protocol';
+import {
+  type Answers,
+  type ClientCommand,
+  checkCommand,
+  checkReason,
+  escapeReason,
+  limits,
+  type Request,
+} from '@holdfast/protocol';
 import { Command, Option } from 'commander';
 import { ExitWith, exitCodes } from './exit-codes.ts';
 import { printable } from './format.ts';
@@ -175,7 +183,7 @@ export function deletingCommand(io: Io, name: string): Command {
     (value) => {
       if (value === '') throw usageError('--reason is empty', 'omit it, or check for an unset shell variable');
       checkReason(value);
-      return value;
+      return escapeReason(value);
     },
   );
 }

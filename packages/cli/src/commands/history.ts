@@ -15,6 +15,8 @@ interface HistoryOptions extends Omit<SinceOptions, 'since'>, Partial<Pick<Since
   readonly limit: number;
 }
 
+const COLUMNS = ['ENDED', 'CAUSE', 'DEVICE', 'DB', 'CREATED', 'LAST USED', 'ADDRESSES', 'DESCRIPTION', 'APPLICATION'];
+
 const tokenNames = (value: string, earlier: readonly string[] = []): string[] => [...earlier, ...value.split(',')];
 
 export function historyCommand(io: Io): Command {
@@ -78,7 +80,7 @@ function print(output: Output, user: string, { items, completeSince, cursor }: U
     output.hint(`No ended sessions are recorded for the user ${printable(JSON.stringify(user))}.`);
   else {
     const rows = items.map((item) => rowOf(output, item));
-    output.table(['ENDED', 'CAUSE', 'DEVICE', 'DB', 'CREATED', 'LAST USED', 'ADDRESSES', 'DESCRIPTION'], rows);
+    output.table(COLUMNS, rows);
   }
   output.hint(`The history is complete since ${output.logTime(completeSince).human}.`);
   if (cursor !== null) output.hint(`To see earlier sessions, add --cursor ${cursor}`);
@@ -87,6 +89,6 @@ function print(output: Output, user: string, { items, completeSince, cursor }: U
 function rowOf(output: Output, item: HistoryItem): Cell[] {
   const { endedAt, cause, device, db, createdAt, lastAccessedAt, addresses } = item;
   const time = (timeMs: number | null): Cell => text(timeMs === null ? null : formatTime(timeMs + output.wallOffsetMs));
-  const details = [text(addresses.join(',') || null), text(describeEnding(item))];
+  const details = [text(addresses.join(',') || null), text(describeEnding(item)), text(item.application ?? null)];
   return [time(endedAt), text(cause), text(device), text(db), time(createdAt), time(lastAccessedAt), ...details];
 }

@@ -19,6 +19,7 @@ import {
   type SessionMetadata,
   startAtRevision,
   timeouts,
+  unescapeReason,
   type WatchStart,
 } from '@holdfast/protocol';
 import { checkSignal, type RequestOptions } from '../options.ts';
@@ -232,7 +233,8 @@ function startOf({ from, fromRevision }: WatchOptions): WatchStart | undefined {
 
 function toEvent<T>({ data, details, ...change }: SessionEvent): WatchEvent<T> {
   const { type, id, revision, timeMs, metadata } = change;
-  const { cause = null, by = null, reason = null } = details ?? {};
+  const { cause = null, by = null } = details ?? {};
+  const reason = unescapeReason(details?.reason ?? null);
   const event = { type, id, revision, next: formatCursor(cursorAfter(change)), timeMs, metadata, cause, by, reason };
   return data === null ? event : { ...event, data: decodeStored(data) as T };
 }

@@ -1,5 +1,5 @@
 import { formatRequestId, parseRequestId } from '@holdfast/client/internal';
-import { checkReason, failureOf, invalid, limits, RequestError } from '@holdfast/protocol';
+import { checkReason, escapeReason, failureOf, invalid, limits, RequestError } from '@holdfast/protocol';
 import type { HttpBackend } from '../backend.ts';
 import { adviceFor } from '../exchange/advice.ts';
 import { statusFor } from '../exchange/http-response.ts';
@@ -27,7 +27,7 @@ const reasonText: Parameter<string> = {
   read(given, name) {
     const value = text.read(given, name);
     checkReason(value);
-    return value;
+    return escapeReason(value);
   },
 };
 

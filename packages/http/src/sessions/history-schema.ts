@@ -11,6 +11,7 @@ const item = object({
   device: is(orNull(text), "The label in the session's tag `device:LABEL`"),
   addresses: is(listOf(text), "The addresses in the session's tags `address:IP`, the newest first"),
   db: is(orNull(integer), 'Redis database of the session; null for a restore'),
+  application: is(orNull(text), "Prefix of a login record's application, with any tenant and guard"),
   createdAt: is(orNull(time), 'When the session was created; null for a restore'),
   lastAccessedAt: is(orNull(time), 'When the session was last used; null for a restore'),
 });

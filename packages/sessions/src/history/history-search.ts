@@ -6,7 +6,10 @@ import {
   type HistoryItem,
   isBefore,
   isInScope,
+  locate,
+  loginKeyOf,
   type Narrowed,
+  unescapeReason,
 } from '@holdfast/protocol';
 import { hashId } from '../hash.ts';
 import { type Ending, endingsOf, type HistoryPage } from './history-page.ts';
@@ -68,6 +71,16 @@ export function matches(
 export function itemOf({ id, details, ...ending }: Ending): FoundItem {
   const db = databaseOf(id);
   const isKnown = ending.user !== null && !Number.isNaN(db);
-  const { by = null, reason = null, addresses = [] } = details ?? {};
-  return { ...ending, by, reason, addresses, db: isKnown ? db : null };
+  const { by = null, reason: stored = null, addresses = [] } = details ?? {};
+  const reason = unescapeReason(stored);
+  const application = loginKeyOf(locate(id).key)?.applicationPrefix;
+  return {
+    ...ending,
+    by,
+    reason,
+    ...(reason !== stored && { isOperatorReason: true }),
+    addresses,
+    db: isKnown ? db : null,
+    ...(application !== undefined && { application }),
+  };
 }
