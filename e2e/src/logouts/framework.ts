@@ -29,6 +29,8 @@ export interface Framework {
   /** The races that it loses without a policy, which shows that the test can fail. */
   readonly loses: readonly Race[];
   readonly lacks?: readonly ('cart' | 'flash' | 'slow requests')[];
+  /** As the manual says, only its package keeps users logged in through an outage. `applications` tests that. */
+  readonly logsOutInOutage?: true;
   /** Checks that the policy leaves its locks, cache or indexes alone. */
   readonly checkOtherKeys?: (pair: Pair) => Promise<void>;
 }

@@ -81,6 +81,7 @@ export const frameworks = {
     files: { 'recipe.py': ['django'] },
     command: () => pythonShop('django'),
     loses: ['busy'],
+    logsOutInOutage: true,
     checkOtherKeys: checkLocksAndCache,
   },
   Flask: {

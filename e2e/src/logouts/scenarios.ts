@@ -124,5 +124,6 @@ export async function runScenarios(framework: Framework, run: Run): Promise<void
   await step('ordinary', () => checkOrdinaryUse(pair, framework, store, policy.pattern).then(() => 'nothing breaks'));
   await step('races', () => finalLogouts(pair, framework, rounds));
   await step('failover', () => failover(pair, framework, rounds, store));
+  if (framework.logsOutInOutage) return;
   await step('outage', () => checkOutage(pair, store).then(() => 'nobody is logged out'));
 }
