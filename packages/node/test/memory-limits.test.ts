@@ -1,65 +1,54 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
+import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { skip } from '../../../test-kit/src/skip.ts';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { usesGlibc } from '../src/libc.ts';
 import { sessionCacheBytes } from '../src/start/resources.ts';
-import { cgroupLimitBytes } from '../src/status/memory-limits.ts';
 import { systemPlatform } from '../src/system-platform.ts';
 
 const MEBIBYTE = 1_048_576;
+const register = new URL('../../../scripts/typescript/register.mjs', import.meta.url).href;
 
-describe('the memory limit of a cgroup', () => {
+describe('the memory limit of a cgroup', function () {
+  this.timeout(60_000);
   const directory = useTemporaryDirectory('test');
-  const version2 = (mounted = '/') => `30 25 0:26 ${mounted} /cg rw shared:4 - cgroup2 cgroup2 rw,nsdelegate`;
-  const version1 = (mounted = '/') => `31 25 0:27 ${mounted} /cg rw - cgroup cgroup rw,cpu,memory`;
-  const unlimited = '9223372036854771712';
+  const [limit, noLimit] = [String(512 * MEBIBYTE), '9223372036854771712'];
+  const version1 = (path: string, hard: string) => ({
+    [`memory${path}/memory.limit_in_bytes`]: hard,
+    [`memory${path}/memory.soft_limit_in_bytes`]: noLimit,
+  });
+  const version2 = (path: string, hard: string) => ({ [`${path}/memory.max`]: hard, [`${path}/memory.high`]: 'max' });
+  const unit = '/system.slice/holdfast.service';
 
-  const cases: [what: string, cgroup: string, mounts: string, files: Record<string, string>, limit: number][] = [
-    ['v2 in a namespace', '0::/', version2(), { 'memory.max': '500', 'memory.high': '100' }, 500],
-    ['v2 in a slice', '0::/a.slice/b', version2(), { 'a.slice/memory.max': '500', 'a.slice/b/memory.max': 'max' }, 500],
-    ['v2 below a larger limit', '0::/a/b:c', version2(), { 'a/memory.max': '900', 'a/b:c/memory.max': '500' }, 500],
-    ['v2 mounted in part', '0::/a\\x2db/c', version2('/a\\134x2db'), { 'c/memory.max': '500' }, 500],
-    ['v2 beside a limited one', '0::/a', version2(), { 'a/memory.max': 'max', 'b/memory.max': '5' }, Infinity],
-    [
-      'v1 with a reservation',
-      '4:cpu,memory:/docker/a',
-      version1('/docker/a'),
-      { 'memory.limit_in_bytes': '4000', 'memory.soft_limit_in_bytes': '256' },
-      4_000,
-    ],
-    [
-      'v1 below a task that is not mounted',
-      '4:cpu,memory:/ecs/task/a',
-      version1('/ecs/task/a'),
-      { 'memory.limit_in_bytes': unlimited, 'memory.stat': 'cache 0\nhierarchical_memory_limit 500' },
-      500,
-    ],
-    [
-      'v1 beside an empty v2 hierarchy',
-      '5:pids:/b\n4:cpu,memory:/a/b\n0::/',
-      `${version2().replace('/cg', '/unified')}\n${version1()}`,
-      { 'a/memory.limit_in_bytes': '500', 'b/memory.limit_in_bytes': '5' },
-      500,
-    ],
-    ['v1 without a limit', '4:cpu,memory:/', version1(), { 'memory.limit_in_bytes': unlimited }, Infinity],
-  ];
-  for (const [what, cgroup, mounts, files, limit] of cases) {
-    it(`${what}: ${limit}`, () => {
+  // Compose and Kubernetes set their limit on the container's own cgroup, and systemd on that of the unit.
+  for (const [what, cgroup, files, expected = Number(limit)] of [
+    ['a container, with cgroup v2', '0::/', version2('', limit)],
+    ['a container, with cgroup v1', '5:pids:/kubepods/pod1/a\n4:memory:/kubepods/pod1/a', version1('', limit)],
+    ['a systemd unit, with cgroup v2', `0::${unit}`, version2(unit, limit)],
+    ['a systemd unit, with cgroup v1', `4:memory:${unit}\n0::${unit}`, version1(unit, limit)],
+    ['a unit without a limit', `0::${unit}`, version2(unit, 'max'), totalmem()],
+    ['a system without cgroups', '', {}, totalmem()],
+  ] as const) {
+    it(`is found for ${what}`, async function () {
+      if (spawnSync('unshare', ['--mount', 'true']).status !== 0)
+        skip(this, 'requires permission to create Linux namespaces');
       const root = join(directory, what);
-      const inCgroups = Object.entries(files).map(([name, text]) => [`cg/${name}`, text]);
-      for (const [name = '', text] of [['proc/self/cgroup', cgroup], ['proc/self/mountinfo', mounts], ...inCgroups]) {
+      for (const [name, text] of Object.entries({ ...files, cgroup })) {
         mkdirSync(dirname(join(root, name)), { recursive: true });
         writeFileSync(join(root, name), `${text}\n`);
       }
-      assert.equal(cgroupLimitBytes(root), limit);
+      const setUp = 'mount --bind "$0" /sys/fs/cgroup && mount --bind "$0/cgroup" /proc/$$/cgroup && exec "$@"';
+      const source = new URL('../src/status/memory-limits.ts', import.meta.url);
+      const script = `console.log((await import('${source}')).machineMemoryBytes())`;
+      const node = [process.execPath, '--import', register, '--input-type=module', '-e', script];
+      const { stdout } = await promisify(execFile)('unshare', ['--mount', 'sh', '-c', setUp, root, ...node]);
+      assert.equal(Number(stdout), expected);
     });
   }
-
-  it('is infinite without /proc', () => assert.equal(cgroupLimitBytes(join(directory, 'none')), Infinity));
 
   it('gives way to an explicit limit', () => {
     const process = { ...systemPlatform.process, machineMemoryBytes: () => 256 * MEBIBYTE };
@@ -71,7 +60,6 @@ describe('the memory gauge', function () {
   this.timeout(60_000);
 
   async function run(flags: readonly string[], script: string): Promise<string> {
-    const register = new URL('../../../scripts/typescript/register.mjs', import.meta.url).href;
     const gauge = `import { processMemoryGauge } from '${new URL('../src/status/memory-gauge.ts', import.meta.url)}';`;
     const all = [...flags, '--import', register, '--conditions=@holdfast/source', '--input-type=module'];
     return (await promisify(execFile)(process.execPath, [...all, '-e', gauge + script])).stdout;
