@@ -37,6 +37,7 @@ export function takesRequestId(command: Command): boolean {
 /** @returns the exit code */
 export function reportError(io: Io, error: unknown, invocation: Invocation): number {
   const { exitCode, ...report } = reportOf(error, invocation);
+  report.message = withoutRedisPassword(report.message);
   if (invocation.json) {
     endWithJsonError(io, report);
   } else {
@@ -44,6 +45,13 @@ export function reportError(io: Io, error: unknown, invocation: Invocation): num
     io.stderr.write(`error: ${printable(report.message)}\n${hint}`);
   }
   return exitCode;
+}
+
+/** A message can quote a Redis URL that was given in the wrong place, such as in `--node`. */
+function withoutRedisPassword(message: string): string {
+  return message.replace(/\b(?:redis|valkey|unix|tcp|tls)[\w+-]*:\/\S+/gi, (url) =>
+    url.replace(/([?&](?:password|auth)[^=&]*=).*?(?=['"]?$)/, '$1***').replace(/\/\/.*@/, '//***@'),
+  );
 }
 
 function reportOf(error: unknown, invocation: Invocation): Report {

@@ -61,7 +61,7 @@ function syncWithRetries(context: ImportContext): Promise<SyncResult> {
   let sourceName: string | undefined;
   const finder = new TopologyFinder(options.source, tls, context.warn);
   const attempt = async (): Promise<SyncResult> => {
-    const source = await openSource(await finder.connect(), scope.prefix, tls);
+    const source = await openSource(await finder.connect(), scope.prefix);
     try {
       const checkpoints = await readCheckpoints(client);
       const ownership = new Ownership(source.server, checkpoints, sourceName ?? options.sourceName);

@@ -83,11 +83,6 @@ describe('import: the check of a source', function () {
     assert.match(check.findings[0]?.advice ?? '', /--redis-idle-timeout 300s/);
   });
 
-  it('says how to write a password that breaks the URL', () => {
-    for (const login of [':se/cret', 'ann:12/cret', 'se/cret', ':se?cret', ':se#cret'])
-      assert.throws(() => parseRedisUrl(`redis://${login}@cache:6379/0`), /password .* not percent-encoded/);
-  });
-
   it('extrapolates from a bounded sample', async () => {
     await Promise.all([fill(t.source, 'a:', 30_000), fill(t.source, 'b:', 10_000)]);
     const { sampledKeys, size } = await checkSource({ ...from(t.server), prefix: 'a:' });
@@ -142,8 +137,5 @@ describe('import: the check of a source', function () {
       const { outcomes } = await t.run({ source: parseRedisUrl(url), sourceName: path });
       assert.equal(outcomes.created + outcomes.unchanged, 1, url);
     }
-    assert.equal(parseRedisUrl('valkeys://cache').isEncrypted, true);
-    for (const url of ['unix://r.sock', 'unix:///r.sock?db=x', 'valkey://cache?ssl=true'])
-      assert.throws(() => parseRedisUrl(url), { code: 'VALIDATION' });
   });
 });

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
+import { RequestReader } from '../../redis/src/protocol/request-reader.ts';
 import { checkSource } from '../src/index.ts';
-import { ReplyReader } from '../src/redis/reply-reader.ts';
 import { Fixture, from, saying, to, until } from './fixture.ts';
 
 const hourMs = 3_600_000;
@@ -18,11 +18,12 @@ describe('import and export: hosted services', () => {
   /** @param rewrite returns the command to send instead, if any */
   async function proxy(rewrite: (line: string) => string[] | false): Promise<{ port: number } & Disposable> {
     const server = createServer((client) => {
-      const [upstream, reader] = [connect(t.server.port, '127.0.0.1'), new ReplyReader()];
+      const [upstream, reader] = [connect(t.server.port, '127.0.0.1'), new RequestReader()];
+      reader.isTrusted = true;
       upstream.on('error', () => client.end()).pipe(client);
       client.on('error', () => {}).on('close', () => upstream.destroy());
       client.on('data', (chunk: Buffer) => {
-        reader.add(chunk);
+        reader.push(chunk);
         for (let command = reader.next(); Array.isArray(command); command = reader.next()) {
           const words = rewrite(command.join(' ')) || command.map(String);
           upstream.write(`*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`);

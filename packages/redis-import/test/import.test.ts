@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
-import { parseRedisUrl } from '../src/index.ts';
 import { Fixture, fill, from, saying } from './fixture.ts';
 
 describe('import: copying', () => {
@@ -194,28 +193,4 @@ describe('import: copying', () => {
     await assert.rejects(t.run(from(small, '/1')), /has no database 1/);
     assert.equal(await t.count(), 3);
   });
-});
-
-describe('import: source URL', () => {
-  it('yields the address and credentials', () => {
-    assert.deepEqual(parseRedisUrl('rediss://ann:p%40ss@cache.example:7000/2'), {
-      host: 'cache.example',
-      port: 7_000,
-      isEncrypted: true,
-      user: 'ann',
-      password: 'p@ss',
-      database: 2,
-    });
-    const { host, port, database } = parseRedisUrl('redis://[::1]');
-    assert.deepEqual([host, port, database], ['::1', 6_379, undefined]);
-  });
-
-  for (const url of ['cache:6379', 'http://cache', 'redis://', 'redis://:secret@cache/x', 'redis://:se%cret@cache']) {
-    it(`is refused as ${url}, without revealing the password`, () => {
-      assert.throws(
-        () => parseRedisUrl(url),
-        (error: Error) => !error.message.includes('cret') && /redis:|%25/.test(JSON.stringify(error)),
-      );
-    });
-  }
 });

@@ -3,9 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { formatBytes } from '@holdfast/base';
 import { RedisClock } from '../clocks.ts';
 import type { ClusterClient } from '../cluster-client.ts';
-import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
+import type { RedisCommand, RedisConnection, RedisReply } from '../redis/connection.ts';
 import { RedisUnavailable } from '../redis/errors.ts';
-import type { RedisReply } from '../redis/reply-reader.ts';
 import type { RedisValue } from './redis-value.ts';
 
 export interface Expiring {

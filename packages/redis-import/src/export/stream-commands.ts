@@ -3,8 +3,7 @@
  * it in Redis.
  */
 import { type CollectionMember, decodeStreamRow, formatStreamId, type StreamRow } from '@holdfast/protocol';
-import type { RedisCommand } from '../redis/connection.ts';
-import type { RedisReply } from '../redis/reply-reader.ts';
+import type { RedisCommand, RedisReply } from '../redis/connection.ts';
 
 /** If the stream changes while it is read, its pages may repeat or miss rows. The commands are valid even then. */
 export class StreamCommands {

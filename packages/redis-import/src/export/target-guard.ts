@@ -4,9 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { invalid } from '@holdfast/protocol';
-import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
+import type { RedisCommand, RedisConnection, RedisReply } from '../redis/connection.ts';
 import { RedisFull } from '../redis/errors.ts';
-import type { RedisReply } from '../redis/reply-reader.ts';
 import { callsOf, readInfo } from '../redis/server.ts';
 
 interface Counters {

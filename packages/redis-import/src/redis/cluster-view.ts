@@ -1,10 +1,10 @@
 /** What one node of a Redis Cluster knows about the cluster. */
 import { invalid } from '@holdfast/protocol';
-import { ReplyError, SLOT_COUNT } from '@holdfast/redis/values';
+import { SLOT_COUNT } from '@holdfast/redis/values';
+import { ErrorReply } from '@redis/client';
 import type { RedisAddress } from './address.ts';
-import type { RedisConnection } from './connection.ts';
+import type { RedisConnection, RedisReply } from './connection.ts';
 import { ClusterUnstable } from './errors.ts';
-import type { RedisReply } from './reply-reader.ts';
 
 export interface ClusterView {
   readonly nodeId: string;
@@ -61,7 +61,7 @@ export async function readSlotMap(connection: RedisConnection, entry: RedisAddre
 
 async function query(connection: RedisConnection, subcommand: string): Promise<RedisReply> {
   const reply = await connection.tryCall(['CLUSTER', subcommand]);
-  if (!(reply instanceof ReplyError)) return reply;
+  if (!(reply instanceof ErrorReply)) return reply;
   throw invalid(
     `Redis at ${connection.address} rejected CLUSTER ${subcommand}: ${reply.message}`,
     'grant the Redis user +cluster|nodes +cluster|slots on every node',

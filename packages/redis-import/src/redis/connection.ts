@@ -1,82 +1,100 @@
 /** A pipelined connection to Redis. It never reconnects, because that would silently lose CLIENT TRACKING invalidations. */
 
-import { once } from 'node:events';
-import { connect, type Socket } from 'node:net';
+import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { checkServerIdentity, connect as connectTls, type SecureContext } from 'node:tls';
+import { checkServerIdentity, type PeerCertificate, type SecureContext } from 'node:tls';
+import { joinHostPort } from '@holdfast/base';
 import { invalid, problemOf } from '@holdfast/protocol';
-import { ReplyError } from '@holdfast/redis/values';
 import { names } from '@holdfast/transport/names';
+import { createClient, ErrorReply, RESP_TYPES } from '@redis/client';
 import type { RedisAddress } from './address.ts';
 import { commandError, RedisUnavailable } from './errors.ts';
-import { Pushed, type RedisReply, ReplyReader } from './reply-reader.ts';
 
 export type Argument = string | number | Buffer;
 export type RedisCommand = readonly Argument[];
-
-interface Waiting {
-  readonly resolve: (reply: RedisReply) => void;
-  readonly reject: (error: Error) => void;
-}
+/** Bulk strings are buffers, and simple strings are strings. */
+export type RedisReply = Buffer | string | number | null | ErrorReply | readonly RedisReply[];
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const REPLY_TIMEOUT_MS = 60_000;
 /** The PING interval. It is below the shortest idle `timeout` that Redis can be configured with. */
 const KEEP_ALIVE_MS = 500;
 const BUSY_RETRY_MS = 100;
-/** Arguments up to this size are joined into one string, which is faster than concatenating many small buffers. */
-const INLINED_BYTES_MAX = 1_024;
 
 interface ConnectionOptions {
   readonly tls: SecureContext | undefined;
-  readonly onPush?: (items: readonly RedisReply[]) => void;
   /** Called with all commands that are sent, including repeated ones. */
   readonly onSend?: (commands: readonly RedisCommand[]) => void;
 }
 
+interface Credentials {
+  readonly username?: string;
+  readonly password?: string;
+}
+
 export class RedisConnection {
   readonly address: string;
-  readonly #socket: Socket;
-  readonly #reader = new ReplyReader();
-  readonly #waiting: Waiting[] = [];
+  readonly #server: RedisAddress;
   readonly #options: ConnectionOptions;
-  readonly #keepAlive: NodeJS.Timeout;
+  readonly #client;
+  #credentials: Credentials = {};
   #failure: Error | undefined;
   #database = 0;
 
-  private constructor(socket: Socket, address: string, options: ConnectionOptions) {
-    this.#socket = socket;
-    this.address = address;
+  /** @param tracking makes a connection for RESP3, which logs in and turns CLIENT TRACKING on when it connects */
+  private constructor(server: RedisAddress, options: ConnectionOptions, tracking?: Credentials) {
+    this.address = server.path ?? joinHostPort(server.host, server.port);
+    this.#server = server;
     this.#options = options;
-    this.#keepAlive = setInterval(() => {
-      // A failure surfaces with the next command. Even a denied PING resets the idle timer.
-      if (this.#waiting.length === 0) this.#send([['PING']]).catch(() => {});
-    }, KEEP_ALIVE_MS);
-    socket.on('data', (chunk: Buffer) => this.#receive(chunk));
-    socket.on('error', (error) => this.#fail(problemOf(error)));
-    socket.on('close', () => this.#fail('it closed the connection'));
-    socket.on('timeout', () => {
-      if (this.#waiting.length > 0) this.#fail(`no reply for ${REPLY_TIMEOUT_MS / 1_000} s`);
+    this.#client = createClient({
+      socket: {
+        ...socketOptions(server, options.tls),
+        reconnectStrategy: false,
+        connectTimeout: CONNECT_TIMEOUT_MS,
+        socketTimeout: REPLY_TIMEOUT_MS,
+      },
+      RESP: tracking === undefined ? 2 : 3,
+      emitInvalidate: tracking !== undefined,
+      ...tracking,
+      pingInterval: KEEP_ALIVE_MS,
+      disableClientInfo: true,
+      maintNotifications: 'disabled',
+      commandOptions: { timeout: 0, typeMapping: { [RESP_TYPES.BLOB_STRING]: Buffer } },
     });
+    // A denied PING is an `error` too, but it still resets the idle timer. A lost connection fails the next command.
+    this.#client.on('error', () => {}).on('terminated', (cause) => this.#fail(cause));
   }
 
   static async open(server: RedisAddress, options: ConnectionOptions): Promise<RedisConnection> {
-    const { host, port, user, password } = server;
-    const address = server.path ?? `${host.includes(':') ? `[${host}]` : host}:${port}`;
-    const connection = new RedisConnection(await dial(server, address, options.tls), address, options);
+    const connection = new RedisConnection(server, options);
     try {
-      const login = password === undefined ? ['PING'] : ['AUTH', ...(user === undefined ? [] : [user]), password];
-      const reply = await connection.tryCall(login);
-      if (!(reply instanceof ReplyError) || reply.message.startsWith('NOPERM')) return connection;
-      if (!/AUTH|WRONGPASS|invalid password/.test(reply.message)) throw new RedisUnavailable(address, reply.message);
-      throw invalid(
-        // Cut off the arguments that an "unknown command" error echoes, because they include the password.
-        `authentication to Redis at ${address} failed: ${reply.message.replace(/, with args.*/, '')}`,
-        'check the credentials in the URL: redis://USER:PASSWORD@HOST:PORT',
-      );
+      await connection.#client.connect().catch((error: unknown) => Promise.reject(connection.#fail(error)));
+      await connection.#logIn();
+      return connection;
     } catch (error) {
       connection.close();
       throw error;
+    }
+  }
+
+  /**
+   * Opens another connection to this server, which reports each changed key that starts with `prefix`.
+   * @param onChange gets null for FLUSHDB and FLUSHALL
+   * @returns undefined if the server does not support or permit tracking
+   */
+  async track(prefix: Buffer, onChange: (key: Buffer | null) => void): Promise<RedisConnection | undefined> {
+    const connection = new RedisConnection(this.#server, this.#options, this.#credentials);
+    try {
+      await connection.#client.on('invalidate', onChange).connect();
+      await connection.tryCall(['CLIENT', 'TRACKING', 'OFF']);
+      const reply = await connection.tryCall(['CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', prefix]);
+      if (reply instanceof ErrorReply) throw reply;
+      return connection;
+    } catch (error) {
+      const failure = connection.#fail(error);
+      if (error instanceof ErrorReply && !/^(BUSY|LOADING) |max number of clients/.test(error.message))
+        return undefined;
+      throw failure;
     }
   }
 
@@ -85,9 +103,9 @@ export class RedisConnection {
     for (let waitedMs = 0; ; waitedMs += BUSY_RETRY_MS) {
       const replies = await this.#send(commands);
       const busy = replies.find(
-        (reply) => reply instanceof ReplyError && /^(BUSY|LOADING|MASTERDOWN) /.test(reply.message),
+        (reply) => reply instanceof ErrorReply && /^(BUSY|LOADING|MASTERDOWN) /.test(reply.message),
       );
-      if (!(busy instanceof ReplyError)) return replies;
+      if (!(busy instanceof ErrorReply)) return replies;
       if (waitedMs >= REPLY_TIMEOUT_MS || busy.message.startsWith('MASTERDOWN'))
         throw new RedisUnavailable(this.address, busy.message);
       await sleep(BUSY_RETRY_MS);
@@ -98,7 +116,7 @@ export class RedisConnection {
   async callAll(commands: readonly RedisCommand[]): Promise<RedisReply[]> {
     const replies = await this.pipeline(commands);
     for (const [i, reply] of replies.entries()) {
-      if (reply instanceof ReplyError && !reply.message.startsWith('WRONGTYPE'))
+      if (reply instanceof ErrorReply && !reply.message.startsWith('WRONGTYPE'))
         throw commandError(this.address, String(commands[i]?.[0]), reply);
     }
     return replies;
@@ -112,7 +130,7 @@ export class RedisConnection {
   async transaction(commands: readonly RedisCommand[]): Promise<readonly RedisReply[]> {
     const results = (await this.callAll([['MULTI'], ...commands, ['EXEC']])).at(-1) as readonly RedisReply[];
     for (const [i, reply] of results.entries()) {
-      if (reply instanceof ReplyError) throw commandError(this.address, String(commands[i]?.[0]), reply);
+      if (reply instanceof ErrorReply) throw commandError(this.address, String(commands[i]?.[0]), reply);
     }
     return results;
   }
@@ -126,7 +144,7 @@ export class RedisConnection {
   async select(database: number): Promise<boolean> {
     if (database === this.#database) return true;
     const reply = await this.tryCall(['SELECT', database]);
-    if (reply instanceof ReplyError) {
+    if (reply instanceof ErrorReply) {
       // Services with a single database word this error differently, or lack SELECT.
       if (/DB index|database|unknown command|not (allowed|supported)/i.test(reply.message)) return false;
       throw commandError(this.address, 'SELECT', reply);
@@ -139,79 +157,60 @@ export class RedisConnection {
     this.#fail('the connection was closed');
   }
 
+  async #logIn(): Promise<void> {
+    const { user, password } = this.#server;
+    let attempts: Credentials[] = [{ ...(user && { username: user }), ...(password && { password }) }];
+    // `redis://WORD@HOST` holds a password, or else a user who needs none, and for whom Redis accepts any.
+    if (user && !password) attempts = [{ password: user }, { username: user, password: user }];
+    let problem = '';
+    for (const credentials of attempts) {
+      const words = [credentials.username ?? [], credentials.password ?? []].flat();
+      const reply = await this.tryCall(words.length === 0 ? ['PING'] : ['AUTH', ...words]);
+      this.#credentials = credentials;
+      if (!(reply instanceof ErrorReply) || reply.message.startsWith('NOPERM')) return;
+      // Cut off the arguments that an "unknown command" error echoes, because they include the password.
+      problem = reply.message.replace(/, with args.*/, '');
+      if (!/AUTH|WRONGPASS|invalid password/.test(problem)) throw new RedisUnavailable(this.address, problem);
+    }
+    throw invalid(
+      `authentication to Redis at ${this.address} failed: ${problem}`,
+      `${(user ?? password) ? 'check the credentials in' : 'add the password to'} the URL: redis://USER:PASSWORD@HOST:PORT`,
+    );
+  }
+
   #send(commands: readonly RedisCommand[]): Promise<RedisReply[]> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const replies = commands.map(
-      () => new Promise<RedisReply>((resolve, reject) => this.#waiting.push({ resolve, reject })),
-    );
     this.#options.onSend?.(commands);
-    this.#socket.write(encode(commands));
-    return Promise.all(replies);
+    const asReply = (error: unknown) => (error instanceof ErrorReply ? error : Promise.reject(this.#fail(error)));
+    const send = (command: RedisCommand) =>
+      this.#client
+        .sendCommand<RedisReply>(command.map((word) => (typeof word === 'number' ? String(word) : word)))
+        .catch(asReply);
+    return Promise.all(commands.map(send));
   }
 
-  #receive(chunk: Buffer): void {
-    this.#reader.add(chunk);
-    let resolved = 0;
-    try {
-      for (let reply = this.#reader.next(); reply !== undefined; reply = this.#reader.next()) {
-        if (reply instanceof Pushed) this.#options.onPush?.(reply.items);
-        else this.#waiting[resolved++]?.resolve(reply);
-      }
-    } catch (error) {
-      this.#fail(problemOf(error));
-    }
-    this.#waiting.splice(0, resolved);
-  }
-
-  #fail(problem: string): void {
-    this.#failure ??= new RedisUnavailable(this.address, problem);
-    for (const { reject } of this.#waiting.splice(0)) reject(this.#failure);
-    clearInterval(this.#keepAlive);
-    this.#socket.destroy();
+  /** Closes the connection. @returns the error for its first failure */
+  #fail(cause: unknown): Error {
+    this.#failure ??= new RedisUnavailable(this.address, problemOf(cause));
+    this.#client.destroy();
+    return this.#failure;
   }
 }
 
-async function dial(
+function socketOptions(
   { host, port, path, isEncrypted, clusterHost = host }: RedisAddress,
-  address: string,
-  tls: SecureContext | undefined,
-): Promise<Socket> {
-  const context = tls === undefined ? {} : { secureContext: tls };
-  const socket = isEncrypted
-    ? connectTls({
-        host,
-        port,
-        ...names.connectOptions,
-        ...context,
-        checkServerIdentity: (_, certificate) =>
-          checkServerIdentity(clusterHost, certificate) && checkServerIdentity(host, certificate),
-        ...(/^[\d.]+$|:/.test(host) ? {} : { servername: host }),
-      })
-    : connect(path === undefined ? { host, port, ...names.connectOptions, noDelay: true } : { path });
-  const signal = AbortSignal.timeout(CONNECT_TIMEOUT_MS);
-  try {
-    await once(socket, isEncrypted ? 'secureConnect' : 'connect', { signal });
-    return socket.setTimeout(REPLY_TIMEOUT_MS);
-  } catch (error) {
-    socket.destroy();
-    throw new RedisUnavailable(address, signal.aborted ? 'connection timed out' : problemOf(error));
-  }
-}
-
-function encode(commands: readonly RedisCommand[]): Buffer {
-  const parts: Buffer[] = [];
-  let text = '';
-  for (const command of commands) {
-    text += `*${command.length}\r\n`;
-    for (const argument of command) {
-      const bytes = Buffer.isBuffer(argument) ? argument : Buffer.from(String(argument));
-      text += `$${bytes.length}\r\n`;
-      if (bytes.length <= INLINED_BYTES_MAX) text += `${bytes.toString('latin1')}\r\n`;
-      else {
-        parts.push(Buffer.from(text, 'latin1'), bytes);
-        text = '\r\n';
-      }
-    }
-  }
-  return Buffer.concat([...parts, Buffer.from(text, 'latin1')]);
+  secureContext: SecureContext | undefined,
+) {
+  if (path !== undefined) return { path, tls: false as const };
+  if (!isEncrypted) return { host, port, ...names.connectOptions };
+  return {
+    host,
+    port,
+    ...names.connectOptions,
+    tls: true as const,
+    ...(secureContext && { secureContext }),
+    ...(isIP(host) === 0 && { servername: host }),
+    checkServerIdentity: (_: string, certificate: PeerCertificate) =>
+      checkServerIdentity(clusterHost, certificate) && checkServerIdentity(host, certificate),
+  };
 }

@@ -1,5 +1,5 @@
 import { invalid } from '@holdfast/protocol';
-import { ReplyError } from '@holdfast/redis/values';
+import { ErrorReply } from '@redis/client';
 
 /** A failure of Redis that may be temporary. Its error code and exit code are those of an unreachable node. */
 export class RedisUnavailable extends Error {
@@ -41,10 +41,10 @@ export class ClusterUnstable extends RedisUnavailable {
 
 /** Whether a node of a Redis Cluster knows and permits a command, but does not serve its key now. */
 export function isSlotError(reply: unknown): boolean {
-  return reply instanceof ReplyError && /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN) /.test(reply.message);
+  return reply instanceof ErrorReply && /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN) /.test(reply.message);
 }
 
-export function commandError(address: string, command: string, error: ReplyError): Error {
+export function commandError(address: string, command: string, error: ErrorReply): Error {
   const { message } = error;
   if (isSlotError(error)) return new ClusterUnstable(address, `it does not serve a key's slot (${message})`);
   const problem = `Redis at ${address} rejected ${command}: ${message}`;

@@ -1,28 +1,29 @@
 /** Collects changed keys through CLIENT TRACKING (Redis 6 and later), which misses SWAPDB and changes to stream metadata. */
-import { ReplyError } from '@holdfast/redis/values';
 import { PENDING_MAX } from '../migration.ts';
 import type { RedisConnection } from '../redis/connection.ts';
-import type { RedisReply } from '../redis/reply-reader.ts';
 
 export class ChangeTracker {
   /** Key names in latin1, oldest change first. */
   readonly #pending = new Set<string>();
-  #connections: readonly RedisConnection[] = [];
+  readonly #connections: RedisConnection[] = [];
   /** Set when changes may have been missed. */
   needsFullSync = true;
 
-  /** @param connections a dedicated connection to each server, which delivers its push messages to `onPush` */
-  async start(connections: readonly RedisConnection[], prefix: Buffer): Promise<void> {
-    for (const command of [
-      ['HELLO', 3],
-      ['CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', prefix],
-    ]) {
-      const replies = await Promise.all(connections.map((connection) => connection.tryCall(command)));
-      if (!replies.some((reply) => reply instanceof ReplyError)) continue;
-      for (const connection of connections) connection.close();
-      return;
+  /** Opens a dedicated connection to each server. */
+  async start(servers: readonly RedisConnection[], prefix: Buffer): Promise<void> {
+    for (const server of servers) {
+      const connection = await server.track(prefix, (key) => this.#onChange(key));
+      if (connection === undefined) {
+        this.close();
+        this.#connections.length = 0;
+        return;
+      }
+      this.#connections.push(connection);
     }
-    this.#connections = connections;
+  }
+
+  close(): void {
+    for (const connection of this.#connections) connection.close();
   }
 
   /** False if any server of the source does not support or permit tracking. */
@@ -62,14 +63,12 @@ export class ChangeTracker {
     this.needsFullSync = false;
   }
 
-  readonly onPush = ([kind, keys]: readonly RedisReply[]): void => {
-    if (String(kind) !== 'invalidate' || this.needsFullSync) return;
-    // FLUSHDB and FLUSHALL send no keys.
-    if (!Array.isArray(keys) || this.#pending.size + keys.length > PENDING_MAX) {
+  #onChange(key: Buffer | null): void {
+    if (this.needsFullSync) return;
+    if (key !== null && this.#pending.size < PENDING_MAX) this.#pending.add(key.toString('latin1'));
+    else {
       this.#pending.clear();
       this.needsFullSync = true;
-      return;
     }
-    for (const key of keys as readonly Buffer[]) this.#pending.add(key.toString('latin1'));
-  };
+  }
 }

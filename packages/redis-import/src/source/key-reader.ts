@@ -4,12 +4,12 @@
  */
 
 import { isRequestError, limits } from '@holdfast/protocol';
-import { encodeText, ReplyError } from '@holdfast/redis/values';
+import { encodeText } from '@holdfast/redis/values';
+import { ErrorReply } from '@redis/client';
 import { batches } from '../batches.ts';
 import { RedisClock } from '../clocks.ts';
-import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
+import type { RedisCommand, RedisConnection, RedisReply } from '../redis/connection.ts';
 import { commandError, isSlotError, RedisUnavailable } from '../redis/errors.ts';
-import type { RedisReply } from '../redis/reply-reader.ts';
 import { SourceCollection } from './collection.ts';
 import { isCollection, measureKeys, type SizedKey } from './key-sizes.ts';
 import { describeStream, SourceStream } from './stream.ts';
@@ -53,7 +53,7 @@ export class KeyReader implements SourceClock {
     this.#connection = connection;
     this.#clock = new RedisClock(connection);
     this.hasExactExpiry = typeof expiry === 'number' || isSlotError(expiry);
-    this.#hasFieldExpiry = !(fieldExpiry instanceof ReplyError && /unknown|unsupported/i.test(fieldExpiry.message));
+    this.#hasFieldExpiry = !(fieldExpiry instanceof ErrorReply && /unknown|unsupported/i.test(fieldExpiry.message));
   }
 
   /** @param probeKey a key name that the user may read; it need not exist */
@@ -130,7 +130,7 @@ export class KeyReader implements SourceClock {
 
   async #stream(entry: SizedKey): Promise<Content | undefined> {
     const description = await this.#connection.tryCall(describeStream(entry.key));
-    if (description instanceof ReplyError) {
+    if (description instanceof ErrorReply) {
       if (isSlotError(description)) throw commandError(this.#connection.address, 'XINFO', description);
       return /^WRONGTYPE|no such key/.test(description.message) ? undefined : unreadableStream;
     }

@@ -1,6 +1,6 @@
 /** Measures keys before their values are requested. */
 import { type CollectionKind, limits } from '@holdfast/protocol';
-import { ReplyError } from '@holdfast/redis/values';
+import { ErrorReply } from '@redis/client';
 import type { RedisConnection } from '../redis/connection.ts';
 import { commandError } from '../redis/errors.ts';
 
@@ -48,7 +48,7 @@ export async function measureKeys(
   for (const [i, entry] of collections.entries()) {
     const count = counts[i];
     // A denied XLEN is not fatal: `KeyReader` skips streams that it may not read.
-    if (count instanceof ReplyError && entry.type !== 'stream' && !count.message.startsWith('WRONGTYPE'))
+    if (count instanceof ErrorReply && entry.type !== 'stream' && !count.message.startsWith('WRONGTYPE'))
       throw commandError(connection.address, countCommands[entry.type], count);
     entry.elements = Number(count) || 0;
     entry.isTooLarge = entry.elements > limits.collectionMembersMax;

@@ -1,6 +1,5 @@
-import type { SecureContext } from 'node:tls';
 import { invalid } from '@holdfast/protocol';
-import { RedisConnection } from '../redis/connection.ts';
+import type { RedisConnection } from '../redis/connection.ts';
 import type { ServerState } from '../redis/server.ts';
 import { ChangeTracker } from './change-tracker.ts';
 import { KeyReader } from './key-reader.ts';
@@ -21,21 +20,22 @@ export interface Source extends Pick<Topology, 'inspect' | 'close'> {
 }
 
 /** Takes over the topology's connections, and closes them if it fails. @throws {RequestError | RedisUnavailable} */
-export async function openSource(topology: Topology, prefix: Buffer, tls: SecureContext | undefined): Promise<Source> {
-  const tracking: RedisConnection[] = [];
+export async function openSource(topology: Topology, prefix: Buffer): Promise<Source> {
+  const tracker = new ChangeTracker();
   const close = () => {
     topology.close();
-    for (const connection of tracking) connection.close();
+    tracker.close();
   };
   try {
-    const tracker = new ChangeTracker();
     const shards: Shard[] = [];
     for (const { address, connection } of topology.servers) {
       await selectSource(connection, address.database);
-      tracking.push(await RedisConnection.open(address, { tls, onPush: tracker.onPush }));
       shards.push({ connection, reader: await KeyReader.open(connection, prefix) });
     }
-    await tracker.start(tracking, prefix);
+    await tracker.start(
+      shards.map(({ connection }) => connection),
+      prefix,
+    );
     const { inspect, indexOf } = topology;
     return {
       shards,

@@ -12,11 +12,10 @@ import {
   streamLimits,
   tooLarge,
 } from '@holdfast/protocol';
-import { ReplyError } from '@holdfast/redis/values';
+import { ErrorReply } from '@redis/client';
 import type { RedisClock } from '../clocks.ts';
-import type { RedisCommand, RedisConnection } from '../redis/connection.ts';
+import type { RedisCommand, RedisConnection, RedisReply } from '../redis/connection.ts';
 import { commandError } from '../redis/errors.ts';
-import type { RedisReply } from '../redis/reply-reader.ts';
 
 type Info = ReadonlyMap<string, RedisReply>;
 type Items = readonly (readonly RedisReply[])[];
@@ -159,7 +158,7 @@ export class SourceStream {
     for (let from = 0n, left = count; left > 0 && from <= STREAM_ID_MAX; ) {
       const command = commandFrom(formatStreamId(from));
       const page = await this.#connection.tryCall(command);
-      if (page instanceof ReplyError && !/^(WRONGTYPE|NOGROUP) /.test(page.message))
+      if (page instanceof ErrorReply && !/^(WRONGTYPE|NOGROUP) /.test(page.message))
         throw commandError(this.#connection.address, String(command[0]), page);
       if (!Array.isArray(page) || page.length === 0) return;
       yield page;
