@@ -1,6 +1,7 @@
 /** Starts, monitors and stops the child processes of `holdfast dev`: nodes n1…nN and their proxies. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type ClusterStatus, problemOf } from '@holdfast/protocol';
 import { asTyped, shellWord } from './command-name.ts';
 import { exitCodes } from './exit-codes.ts';
@@ -160,7 +161,7 @@ export class LocalCluster {
           const problem = `not all ${nodes.length} nodes became voters within ${VOTERS_TIMEOUT_MS / 1000} s`;
           throw new NodeFailed(problem, 'NOT_READY', 'see holdfast status', exitCodes.notReady);
         }
-        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+        await sleep(POLL_MS);
       }
     } finally {
       await client.close();

@@ -1,5 +1,6 @@
 /** `key`: manages encryption key files, and shows or rotates the nodes' keys. */
 import { resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isRequestError, type KeyReport, RequestError } from '@holdfast/protocol';
 import { addKey, createKeyFile, describeStorageFailure, StorageError } from '@holdfast/storage/key-file';
 import type { Command } from 'commander';
@@ -79,7 +80,7 @@ async function rotateAll(io: Io, options: ClusterOptions): Promise<void> {
       const progress = `${report.node}: ${report.rotation?.phase}, ${report.rotation?.records} records`;
       if (progress !== shown) output.hint(progress);
       shown = progress;
-      await new Promise((done) => setTimeout(done, POLL_EVERY_MS));
+      await sleep(POLL_EVERY_MS);
     }
     const { node, keys, rotation } = report;
     if (rotation?.phase === 'failed') {

@@ -1,6 +1,7 @@
 import * as fs from 'node:fs';
 import { readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { errnoOf, isOutOfDescriptors } from '../errors.ts';
 import type { Disk, DiskFile, DiskSpace, OpenOptions } from './disk.ts';
 import { FreeSpace } from './free-space.ts';
@@ -35,7 +36,7 @@ export async function withDescriptor<T>(call: () => Promise<T>, waitMs = DESCRIP
       return await call();
     } catch (error) {
       if (!isOutOfDescriptors(error) || waitedMs >= waitMs) throw error;
-      await new Promise((resolve) => setTimeout(resolve, DESCRIPTOR_PAUSE_MS));
+      await sleep(DESCRIPTOR_PAUSE_MS);
     }
   }
 }
@@ -96,7 +97,7 @@ export class NodeDisk implements Disk {
       } catch (error) {
         const pauseMs = heldByOthers.includes(errnoOf(error)) ? pausesMs.shift() : undefined;
         if (pauseMs === undefined) throw error;
-        await new Promise((resolve) => setTimeout(resolve, pauseMs));
+        await sleep(pauseMs);
       }
     }
   }

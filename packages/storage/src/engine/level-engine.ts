@@ -268,8 +268,8 @@ export class LevelEngine implements Engine {
       const [first, last] = [this.#records.storedKey(from), this.#records.storedKey(to)];
       const behind = after === undefined ? undefined : this.#records.storedKey(after);
       const iterator = database.iterator({
-        ...(behind === undefined || compare(behind, first) < 0 ? { gte: first } : { gt: behind }),
-        lt: compare(last, reservedFrom) < 0 ? last : reservedFrom,
+        ...(behind === undefined || Buffer.compare(behind, first) < 0 ? { gte: first } : { gt: behind }),
+        lt: Buffer.compare(last, reservedFrom) < 0 ? last : reservedFrom,
         limit,
         snapshot,
         fillCache: false,
@@ -368,8 +368,4 @@ class FailureSignal {
 
 function isReserved(key: Uint8Array): boolean {
   return key[0] === 0xff && key[1] === 0xff && key[2] === 0xff && key[3] === 0xff;
-}
-
-function compare(one: Uint8Array, other: Uint8Array): number {
-  return Buffer.compare(one, other);
 }

@@ -94,7 +94,7 @@ export function beginsRecordOf(
   bytes: Uint8Array,
   { segmentId, sequence, previous }: Pick<RecordHeader, 'segmentId' | 'sequence' | 'previous'>,
 ): boolean {
-  if (sameBytes(bytes.subarray(16, 24), segmentId)) return true;
+  if (Buffer.compare(bytes.subarray(16, 24), segmentId) === 0) return true;
   const header = readRecordHeader(bytes);
   return header?.sequence === sequence && header.previous === previous;
 }
@@ -102,10 +102,4 @@ export function beginsRecordOf(
 /** `record` must contain exactly the header and metadata. */
 export function recordChecksum(record: Uint8Array): number {
   return checksum(record.subarray(RECORD_HEADER_BYTES), checksum(record.subarray(0, CHECKED_HEADER_BYTES)));
-}
-
-export function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
-  if (one.length !== other.length) return false;
-  for (let i = 0; i < one.length; i += 1) if (one[i] !== other[i]) return false;
-  return true;
 }

@@ -11,7 +11,6 @@ import {
   recordChecksum,
   recordKinds,
   recordSizeBytes,
-  sameBytes,
 } from './log-record.ts';
 import { SEGMENT_HEADER_BYTES } from './log-segment.ts';
 import type { SegmentCipher } from './segment-cipher.ts';
@@ -69,7 +68,7 @@ export async function scanRecord(
   const head = await window.view(offset, RECORD_HEADER_BYTES);
   const header = head === undefined ? undefined : readRecordHeader(head);
   if (header === undefined) return 'no valid record found';
-  if (!sameBytes(header.segmentId, expected.segmentId)) return 'the record belongs to another segment';
+  if (Buffer.compare(header.segmentId, expected.segmentId) !== 0) return 'the record belongs to another segment';
   const tagBytes = expected.cipher === undefined ? 0 : TAG_BYTES;
   const size = recordSizeBytes(header.metaBytes, header.dataBytes, tagBytes);
   const record = await window.view(offset, size);
@@ -148,7 +147,7 @@ export async function floorBeyond(window: FileWindow, offset: number, segmentId:
 async function provenFloor(window: FileWindow, position: number, segmentId: Uint8Array): Promise<number> {
   const head = await window.view(position, RECORD_HEADER_BYTES);
   const header = head === undefined ? undefined : readRecordHeader(head);
-  if (header === undefined || !sameBytes(header.segmentId, segmentId)) return 0;
+  if (header === undefined || Buffer.compare(header.segmentId, segmentId) !== 0) return 0;
   const checked = await window.view(position, RECORD_HEADER_BYTES + header.metaBytes);
   return checked !== undefined && recordChecksum(checked) === header.checksum ? header.floor : 0;
 }
