@@ -196,6 +196,14 @@ describe('directory lock', () => {
     });
   });
 
+  it('cannot use fs-native-extensions, which has no binary for Alpine or 32-bit ARM', async () => {
+    const binaries = new URL('../node_modules/fs-native-extensions/prebuilds/', import.meta.url);
+    const platforms = (await readdir(binaries)).filter((name) => name.startsWith('linux'));
+    assert.deepEqual(platforms, ['linux-arm64', 'linux-x64']);
+    // Alpine's C library, musl, lacks this function, and so refuses to load the binary.
+    assert.ok((await readFile(new URL('linux-x64/fs-native-extensions.node', binaries))).includes('fcntl64'));
+  });
+
   it('counts as held only if the system reports a lock conflict', () => {
     const refused = (words: string, code = 'LEVEL_LOCKED') =>
       isHeldElsewhere(Object.assign(new Error(`IO error: lock /permission denied/LOCK: ${words}`), { code }));

@@ -41,9 +41,10 @@ export const networkTests: StressTests = {
     program: 'e2e/src/networks/slow-names-main.ts',
   },
   'name-servers': {
-    does: 'Resolves names through failing, refusing, silent and slow name servers, and restarts a cluster behind one. Needs root. Options: --only, --clone.',
-    passesIf: 'every lookup agrees with getent, and the restarted nodes serve',
-    minutes: 1,
+    does: 'Resolves names through failing, refusing, silent and slow name servers, restarts a cluster behind one, and times that beside dns.lookup. Needs root. Options: --only, --clone.',
+    passesIf:
+      'every lookup agrees with getent, and the restarted nodes serve, sooner than with dns.lookup',
+    minutes: 2,
     program: 'e2e/src/networks/name-servers-main.ts',
     smoke: '--only lookups,restart',
   },
