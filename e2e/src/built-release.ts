@@ -9,9 +9,6 @@ import { Program } from './program.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Release 0.10.0, the last one with state machine version 9. */
-export const VERSION_9_COMMIT = 'bd2473566ee14833cde18d8daf113c29f1eefd9c';
-
 /** Resolves to the release's directory, which stays in the cache. */
 export async function builtRelease(commit = previousCommit): Promise<string> {
   const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');

@@ -3,7 +3,7 @@ import { Client } from '@holdfast/client';
 import { createHost } from '../../packages/transport/src/index.ts';
 import { inParallel } from '../../test-kit/src/waiting.ts';
 
-/** Clients of the first release brought libp2p. */
+/** A client that is given a `host` connects through libp2p. */
 export type Transport = 'direct' | 'libp2p';
 
 export type Task =

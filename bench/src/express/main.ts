@@ -34,7 +34,7 @@ const usage = `usage: npm run bench:express -- [users | refreshes] [options]
   --limit N         add LIMIT N to SESSION.SETUSER
   --seconds N       for each variant and number of visitors (default: 10)
   --warm-up N       unmeasured seconds for each variant (default: 5)
-  --clone DIR       run the servers of another built clone, of release 0.9.0 or later
+  --clone DIR       run the servers of another built clone, of release 0.11.0 or later
   --directory DIR   where the servers keep their data
 `;
 

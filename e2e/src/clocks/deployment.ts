@@ -3,8 +3,9 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
 import { until } from '../../../test-kit/src/waiting.ts';
-import { type ClusterProcess, command } from '../cluster-process.ts';
+import type { ClusterProcess } from '../cluster-process.ts';
 import { NodeClocks } from '../node-clocks.ts';
+import type { Release } from '../old-data/releases.ts';
 
 export const SESSIONS = 100;
 const ids = Array.from({ length: SESSIONS }, (_, index) => `s${index}`);
@@ -20,6 +21,8 @@ export class Deployment {
   /** Of the median clock. */
   #errorMs = 0;
   #storedAtMs = 0;
+  /** The older release that the nodes run until their first restart. Only its own programs can talk to them. */
+  #release: Release | undefined;
 
   constructor(cluster: ClusterProcess, ttlMs: number) {
     this.cluster = cluster;
@@ -31,12 +34,12 @@ export class Deployment {
     return this.cluster.nodes.map(({ stderr }) => stderr).join('');
   }
 
-  async create(executables: readonly string[], errorsMs: Errors = 0): Promise<void> {
-    for (const _ of executables)
+  async create(errorsMs: readonly number[], release?: Release): Promise<void> {
+    this.#release = release;
+    for (const _ of errorsMs)
       this.clocks.push(await NodeClocks.create(await mkdtemp(join(this.cluster.directory, 'clock-'))));
     await this.set(errorsMs);
-    for (const [index, { variable }] of this.clocks.entries())
-      await this.cluster.add([], ['env', variable], executables[index]);
+    for (const { variable } of this.clocks) await this.cluster.add([], ['env', variable], release?.command);
     await using client = this.#client();
     this.#storedAtMs = Date.now();
     await Promise.all(ids.map((id) => client.store(id, { id }, { ttlMs: this.#ttlMs })));
@@ -44,7 +47,8 @@ export class Deployment {
   }
 
   async createToken(): Promise<void> {
-    await this.cluster.run('token', 'create', 'web', '--role', 'app', '--expires', `${this.#ttlMs / 1_000}s`);
+    const words = ['token', 'create', 'web', '--role', 'app', '--expires', `${this.#ttlMs / 1_000}s`];
+    await (this.#release?.run(...words, '--node', this.cluster.addresses.join()) ?? this.cluster.run(...words));
   }
 
   /** Sets the clocks while the nodes run, and waits until the cluster has recorded that. */
@@ -53,16 +57,13 @@ export class Deployment {
     await this.followed();
   }
 
-  /** Stops all nodes, sets the clocks, and starts the nodes again, each with its executable. */
-  async restart(errorsMs: Errors, executables: readonly string[] = [], flags: readonly string[] = []): Promise<void> {
+  /** Stops all nodes, sets the clocks, and starts the nodes again with this release. */
+  async restart(errorsMs: Errors): Promise<void> {
     const { nodes } = this.cluster;
     await Promise.all(nodes.map((node) => node.stop()));
     await this.set(errorsMs);
-    await Promise.all(
-      nodes.map((node, index) =>
-        node.start((executables[index] ?? command) === command ? flags : [], executables[index]),
-      ),
-    );
+    this.#release = undefined;
+    await Promise.all(nodes.map((node) => node.restart()));
   }
 
   async followed(): Promise<void> {
@@ -96,7 +97,7 @@ export class Deployment {
   }
 
   #client(): Client {
-    return new Client({ nodes: this.cluster.addresses, timeoutMs: 60_000 });
+    return new (this.#release?.Client ?? Client)({ nodes: this.cluster.addresses, timeoutMs: 60_000 });
   }
 }
 
@@ -105,7 +106,7 @@ export interface Case {
   /** Of each node's clock at the first start. */
   readonly errorsMs: readonly number[];
   /** Of all nodes at the first start. Default: this build. */
-  readonly executable?: string;
+  readonly release?: string;
   readonly ttlMs?: number;
   readonly run: (deployment: Deployment) => Promise<void>;
 }

@@ -1,7 +1,8 @@
 // npm run prove -- clocks [DIR] [--only PATTERN]
 import assert from 'node:assert/strict';
 import { parseArgs } from 'node:util';
-import { ClusterProcess, command } from '../cluster-process.ts';
+import { ClusterProcess } from '../cluster-process.ts';
+import { buildRelease } from '../old-data/releases.ts';
 import { print } from '../stress-tests/output.ts';
 import { type Case, Deployment } from './deployment.ts';
 import { stepsBack } from './steps-back.ts';
@@ -15,16 +16,13 @@ interface Runnable {
   readonly run: () => Promise<void>;
 }
 
-function onNewCluster({ name, errorsMs, executable = command, ttlMs = TTL_MS, run }: Case): Runnable {
+function onNewCluster({ name, errorsMs, release, ttlMs = TTL_MS, run }: Case): Runnable {
   return {
     name,
     async run() {
       await using cluster = await ClusterProcess.start(0);
       const deployment = new Deployment(cluster, ttlMs);
-      await deployment.create(
-        errorsMs.map(() => executable),
-        errorsMs,
-      );
+      await deployment.create(errorsMs, release === undefined ? undefined : await buildRelease(release));
       await run(deployment);
     },
   };
@@ -32,9 +30,8 @@ function onNewCluster({ name, errorsMs, executable = command, ttlMs = TTL_MS, ru
 
 async function cases(): Promise<Runnable[]> {
   if (positionals.length === 0) return [...wrongClocks, ...stepsBack()].map(onNewCluster);
-  // These modules end the process if DIR is missing.
-  const { isRefused, released } = await import('../upgrade/release.ts');
-  return isRefused ? stepsBack(released).map(onNewCluster) : (await import('./absolute-times.ts')).absoluteTimes;
+  // This module ends the process if DIR is missing.
+  return (await import('./absolute-times.ts')).absoluteTimes;
 }
 
 const pattern = new RegExp(values.only ?? '');

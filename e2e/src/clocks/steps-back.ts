@@ -1,15 +1,15 @@
 /** Clocks that go two days back and are corrected. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { command, holdfast } from '../cluster-process.ts';
+import { holdfast } from '../cluster-process.ts';
 import { type Case, type Deployment, SESSIONS } from './deployment.ts';
 
 const DAY_MS = 86_400_000;
 
-type Scenario = Pick<Case, 'name' | 'executable' | 'run'>;
+type Scenario = Pick<Case, 'name' | 'release' | 'run'>;
 
-async function correctWhileStopped(deployment: Deployment, executables?: string[], flags?: string[]): Promise<void> {
-  await deployment.restart(0, executables, flags);
+async function correctWhileStopped(deployment: Deployment): Promise<void> {
+  await deployment.restart(0);
   await deployment.expect(SESSIONS, 'active');
   assert.match(deployment.log, /of the apparent downtime counts as the correction/);
   await deployment.followed();
@@ -66,44 +66,29 @@ function scenarios(size: number): Scenario[] {
   return cases;
 }
 
-function upgradeScenarios(size: number, released: string): Scenario[] {
-  const current = Array<string>(size).fill(command);
-  const hold = ['--hold-upgrade'];
+/** Release 0.4.0 is the last that does not record when clocks step back. */
+function upgradeScenarios(): Scenario[] {
   return [
     {
       name: 'back under 0.4.0, corrected before the upgrade',
-      executable: released,
+      release: '0.4.0',
       run: (deployment) => deployment.step(-2 * DAY_MS).then(() => correctWhileStopped(deployment)),
     },
     {
       name: 'back under 0.4.0, corrected after the upgrade',
-      executable: released,
+      release: '0.4.0',
       async run(deployment) {
         await deployment.step(-2 * DAY_MS);
         await deployment.restart(-2 * DAY_MS);
         await correctWhileStopped(deployment);
       },
     },
-    {
-      name: 'back during a held upgrade, corrected over several starts, then two days of downtime',
-      executable: released,
-      async run(deployment) {
-        await deployment.restart(0, current, hold);
-        await deployment.step(-2 * DAY_MS);
-        await deployment.restart(-2 * DAY_MS, current, hold);
-        await deployment.restart(-DAY_MS, current, hold);
-        await correctWhileStopped(deployment, current, hold);
-        await deployment.restart(2 * DAY_MS, current, hold);
-        await deployment.expect(0, 'expired');
-      },
-    },
   ];
 }
 
-/** @param released the command of a release that does not record steps back, to run the upgrades from it instead */
-export function stepsBack(released?: string): Case[] {
+export function stepsBack(): Case[] {
   return [1, 3].flatMap((size) =>
-    (released === undefined ? scenarios(size) : upgradeScenarios(size, released)).map((each) => ({
+    [...scenarios(size), ...upgradeScenarios()].map((each) => ({
       ...each,
       name: `${size === 1 ? 'one node' : 'three nodes'}, ${each.name}`,
       errorsMs: Array<number>(size).fill(0),

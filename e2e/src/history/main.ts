@@ -1,14 +1,12 @@
-/** Shows that the history of ended sessions outlasts snapshots, replaced nodes and an upgrade, and reports its gaps. */
+/** Shows that the history of ended sessions outlasts snapshots and replaced nodes. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
-import { builtRelease, VERSION_9_COMMIT } from '../built-release.ts';
-import { ClusterProcess, command, commandIn, type NodeProcess } from '../cluster-process.ts';
+import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { segmentsOf } from '../log-trimming.ts';
-import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
 import { sampleValue } from '../workload.ts';
 import { Logouts, USER_PREFIX } from './logouts.ts';
@@ -32,18 +30,12 @@ async function outrun(cluster: ClusterProcess, node: NodeProcess, { client }: Lo
   }
 }
 
-/** Resolves to the device of a session that ended while the node was stopped. */
-async function restartBySnapshot(
-  cluster: ClusterProcess,
-  node: NodeProcess,
-  logouts: Logouts,
-  executable: string,
-): Promise<string> {
+/** A session ends while the node is stopped. */
+async function restartBySnapshot(cluster: ClusterProcess, node: NodeProcess, logouts: Logouts): Promise<void> {
   await node.stop();
-  const skipped = await logouts.next();
+  await logouts.next();
   await outrun(cluster, node, logouts);
-  await node.start(undefined, executable);
-  return skipped;
+  await node.start();
 }
 
 /** Empties the node's directory except for its key, with which it replaces its former self. */
@@ -89,7 +81,7 @@ async function proveRolling(): Promise<void> {
   await logouts.next();
   const hasCopied = (node: NodeProcess) =>
     until(`${node.name} copies its gap`, async () => node.stderr.includes(COPIED));
-  for (const node of cluster.nodes) await restartBySnapshot(cluster, node, logouts, command);
+  for (const node of cluster.nodes) await restartBySnapshot(cluster, node, logouts);
   await assertNoneLost(cluster, logouts, 'a rolling restart');
   // Only a snapshot leaves a gap to copy.
   await Promise.all(cluster.nodes.map(hasCopied));
@@ -114,36 +106,4 @@ async function proveRolling(): Promise<void> {
   print('the erasure on each node in turn: no ending was copied back');
 }
 
-async function proveUpgrade(): Promise<void> {
-  const released = commandIn(await builtRelease(VERSION_9_COMMIT));
-  await using cluster = await ClusterProcess.start(0);
-  for (let count = 0; count < 3; count += 1) await cluster.add(FLAGS, [], released);
-  const [first, second, third] = cluster.nodes as [NodeProcess, NodeProcess, NodeProcess];
-  await using logouts = new Logouts(cluster.addresses);
-  const early = await logouts.next();
-  const lost = await restartBySnapshot(cluster, first, logouts, command);
-  await assertNoneLost(cluster, logouts, 'the upgrade of one node');
-
-  const assertGap = async (step: string, kept: readonly string[]): Promise<void> => {
-    for (const node of cluster.nodes) {
-      const { listed, completeSince } = await logouts.compare(node);
-      assert.ok(!listed.has(lost) && completeSince > (logouts.ended.get(lost) ?? 0), `${node.name} hides the gap`);
-      for (const device of kept) assert.ok(listed.has(device), `${node.name} lacks ${device} after ${step}`);
-      assert.ok(completeSince <= (logouts.ended.get(kept.at(-1) ?? '') ?? 0), `${node.name} reports a later gap`);
-    }
-    print(`${step}: every node reports the gap, and lists the endings before and after it`);
-  };
-  // Release 0.10.0 discards its history at a snapshot, so no node is left with the endings that the first one skipped.
-  const kept = [early, await logouts.next()];
-  for (const node of [second, third]) await restartBySnapshot(cluster, node, logouts, released);
-  await assertGap('snapshots on both nodes of 0.10.0', kept);
-  await first.stop();
-  await first.start(undefined, released);
-  await assertGap('a rollback to 0.10.0', kept);
-  for (const node of cluster.nodes) await restartBySnapshot(cluster, node, logouts, command);
-  await assertGap('the upgrade of all nodes', kept);
-  await logouts.stop();
-}
-
-const { only } = integerOptions({}, ['only']);
-for (const [, prove] of chosen('only', only, { rolling: proveRolling, upgrade: proveUpgrade })) await prove();
+await proveRolling();

@@ -1,4 +1,4 @@
-/** The longest keys and the largest values on every path of real nodes. Argument: a built clone of version 0.1.0. */
+/** The longest keys and the largest values on every path of real nodes. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
@@ -7,10 +7,7 @@ import { startRedisServer } from '../../../test-kit/src/redis-server.ts';
 import { commandJson } from '../backup-commands.ts';
 import { ClusterProcess, type NodeProcess } from '../cluster-process.ts';
 import { addNode, addThreeNodes, type RedisNode, redisOf } from '../redis-node.ts';
-import { previousClient } from './previous-release.ts';
 import { longText, MEBIBYTE, samples, verifySamples, writeSamples } from './samples.ts';
-
-const [clone] = process.argv.slice(2);
 
 /** @returns the number of elections meanwhile */
 async function writeLargeData(follower: RedisNode): Promise<number> {
@@ -79,7 +76,6 @@ async function run(): Promise<number> {
   await writeSamples(source.redis);
   await commandJson(['import', `redis://127.0.0.1:${source.port}`, '--node', plain.address]);
   await verifySamples(plain, 'import');
-  if (clone !== undefined) await previousClient(clone, plain);
   return elections;
 }
 

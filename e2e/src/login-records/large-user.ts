@@ -1,6 +1,6 @@
 /**
- * How long other users' checks wait behind the commands of a user with very many login records, in this release and in
- * 0.10.0. A connection's replies keep their order, so that wait is as long as the command.
+ * How long other users' checks wait behind the commands of a user with very many login records. A connection's replies
+ * keep their order, so that wait is as long as the command.
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -13,8 +13,7 @@ import { encodeText } from '../../../packages/redis/src/values/index.ts';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
-import { builtRelease, VERSION_9_COMMIT } from '../built-release.ts';
-import { command, commandIn, NodeProcess } from '../cluster-process.ts';
+import { NodeProcess } from '../cluster-process.ts';
 import { cpuUsOf } from '../cpu.ts';
 import { markdownTable } from '../markdown-table.ts';
 import { redisOf } from '../redis-node.ts';
@@ -53,14 +52,14 @@ interface Run {
 
 export async function proveLargeUser(records: number): Promise<void> {
   await using scratch = await temporaryDirectory();
-  const [previous, loaded] = [commandIn(await builtRelease(VERSION_9_COMMIT)), join(scratch.path, 'loaded')];
-  await withNode(loaded, previous, (node) => load(node, records));
+  const loaded = join(scratch.path, 'loaded');
+  await withNode(loaded, (node) => load(node, records));
   let copies = 0;
-  const measure = async (executable: string, steps: (run: Run) => Promise<void>): Promise<Map<string, Figures>> => {
+  const measure = async (steps: (run: Run) => Promise<void>): Promise<Map<string, Figures>> => {
     const directory = join(scratch.path, `copy-${++copies}`);
     await cp(loaded, directory, { recursive: true });
     const figures = new Map<string, Figures>();
-    await withNode(directory, executable, async ({ pid = 0 }, redis, other) => {
+    await withNode(directory, async ({ pid = 0 }, redis, other) => {
       const cpuMs = (): number => (cpuUsOf([pid]) ?? Number.NaN) / 1_000;
       const step =
         (name: string): Send =>
@@ -72,30 +71,18 @@ export async function proveLargeUser(records: number): Promise<void> {
     });
     return figures;
   };
-  const before = await measure(previous, listAndDelete);
-  const after = [
-    ...(await measure(command, listAndDelete)),
-    ...(await measure(command, deleteOthersWhileRenamed)),
-    ...(await measure(command, (run) => logInUnderLimit(run, []))),
-    ...(await measure(command, (run) => logInUnderLimit(run, ['PENDING']))),
-  ];
-  const cell = (ms?: number): string => (ms === undefined ? '' : `${ms.toFixed(0)} ms`);
-  const rows = after.map(([name, [sameMs, otherMs, cpuMs]]) => [
-    name,
-    ...[before.get(name)?.[0], sameMs, otherMs, before.get(name)?.[2], cpuMs].map(cell),
+  const figures = new Map([
+    ...(await measure(listAndDelete)),
+    ...(await measure(deleteOthersWhileRenamed)),
+    ...(await measure((run) => logInUnderLimit(run, []))),
+    ...(await measure((run) => logInUnderLimit(run, ['PENDING']))),
   ]);
-  const head = [
-    'longest wait of a check',
-    '0.10.0',
-    'this release',
-    'on another connection',
-    'CPU of 0.10.0',
-    'CPU now',
-  ];
-  print(markdownTable([head, ...rows], 1));
-  // A command that handles every record is only measured: it takes seconds, and later replies cannot pass its own.
-  for (const [name, [waitMs]] of after.filter(([step]) => !step.endsWith('all records')))
-    assertSpeed(waitMs < (before.get(name)?.[0] ?? Number.POSITIVE_INFINITY) / 10, `too long a wait: ${name}`);
+  const rows = [...figures].map(([name, times]) => [name, ...times.map((ms) => `${ms.toFixed(0)} ms`)]);
+  print(markdownTable([['longest wait of a check', 'on its connection', 'on another connection', 'CPU'], ...rows], 1));
+  // A command that handles every record takes seconds, and later replies cannot pass its own.
+  const [allMs = 0] = figures.get('list of all records') ?? [];
+  for (const [name, [waitMs]] of figures)
+    if (/another application|one device/.test(name)) assertSpeed(waitMs < allMs / 10, `too long a wait: ${name}`);
 }
 
 async function listAndDelete({ step, records }: Run): Promise<void> {
@@ -201,13 +188,12 @@ async function load(node: NodeProcess, records: number): Promise<void> {
 
 async function withNode(
   directory: string,
-  executable: string,
   use: (node: NodeProcess, redis: Redis, other: Redis) => Promise<void>,
 ): Promise<void> {
   const redisPort = await freePort();
   const node = new NodeProcess('n1', directory, ['--name', 'n1', '--redis', `127.0.0.1:${redisPort}`]);
   try {
-    await node.start(undefined, executable);
+    await node.start();
     using redis = redisOf({ redisPort });
     using other = redisOf({ redisPort });
     await Promise.all([redis.ping(), other.ping()]);

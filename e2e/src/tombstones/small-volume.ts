@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Client } from '../../../packages/client/src/index.ts';
 import { problemOf } from '../../../packages/protocol/src/index.ts';
-import { sleep, until } from '../../../test-kit/src/waiting.ts';
-import { ClusterProcess, command, commandIn, holdfast } from '../cluster-process.ts';
+import { ClusterProcess, holdfast } from '../cluster-process.ts';
 import { Mount, NodeDisks } from '../mounts.ts';
 import { mebibytes, print } from '../stress-tests/output.ts';
 
@@ -18,7 +17,6 @@ const { values } = parseArgs({
     keys: { type: 'string', default: '600000' },
     nodes: { type: 'string', default: '1' },
     memory: { type: 'string' },
-    previous: { type: 'string' },
   },
 });
 const flags = ['--log-keep-size', '1M'];
@@ -27,7 +25,7 @@ await using disks = await NodeDisks.create(values.memory ? undefined : (path) =>
 await using cluster = await ClusterProcess.start(0, [], disks.directory);
 for (let count = 0; count < Number(values.nodes); count += 1) {
   const used = values.memory ? ['--backend', 'memory', '--max-memory', values.memory] : flags;
-  await cluster.add(used, [], values.previous ? commandIn(values.previous) : command);
+  await cluster.add(used);
 }
 await using client = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
 const [oldest, newest] = [join(disks.directory, 'oldest'), join(disks.directory, 'newest')];
@@ -44,7 +42,6 @@ async function churn(): Promise<string | undefined> {
 await client.store('early', {});
 await cluster.run('backup', 'create', oldest);
 await client.delete('early');
-if (values.previous) await fillAndUpgrade();
 
 const failures: string[] = [];
 let freeBytesMin = Number.POSITIVE_INFINITY;
@@ -73,21 +70,4 @@ assert.match((await holdfast(['doctor', '--json', ...target])).stdout, /tombston
 function freeBytes(): number {
   const { bavail, bsize } = statfsSync(join(disks.directory, 'n1'));
   return bavail * bsize;
-}
-
-async function fillAndUpgrade(): Promise<void> {
-  let keys = 0;
-  do {
-    for (; (await churn()) === undefined; keys += KEYS_PER_BATCH) assert.ok(keys < 1e6, 'the volume does not fill');
-    await sleep(3_000);
-  } while ((await logIn()) === undefined);
-  print(`the previous release refuses logins after ${keys} deletions: ${await logIn()}`);
-  for (const node of cluster.nodes) {
-    await node.stop();
-    await node.start();
-  }
-  // A restart alone frees enough for a few logins.
-  await until('the space is freed', async () => freeBytes() > 0.75 * VOLUME_BYTES || undefined);
-  await until('logins work again', async () => ((await logIn()) === undefined ? true : undefined));
-  print('logins work again after the upgrade');
 }

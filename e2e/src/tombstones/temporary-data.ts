@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Client } from '../../../packages/client/src/index.ts';
 import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
-import { ClusterProcess, command, commandIn, holdfast, type NodeProcess } from '../cluster-process.ts';
+import { ClusterProcess, holdfast, type NodeProcess } from '../cluster-process.ts';
 import { Mount, NodeDisks } from '../mounts.ts';
 import { mebibytes, print } from '../stress-tests/output.ts';
 
@@ -18,12 +18,12 @@ const CUTOFF = 'dropped the oldest tombstones';
 const flags = ['--log-keep-size', '1M', '--disk-reserve', '8M', '--election-timeout', '3s'];
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { previous: { type: 'string' }, wait: { type: 'string', default: '70' } },
+  options: { wait: { type: 'string', default: '70' } },
 });
-const cases = { restore: failedRestore, transfer: failedTransfer, limit: catchUpAtLimit, upgrade };
+const cases = { restore: failedRestore, transfer: failedTransfer, limit: catchUpAtLimit };
 
 /** Nodes with a volume each, and a client. */
-async function start(nodes: number, volumeMib: number, executable = command) {
+async function start(nodes: number, volumeMib: number) {
   const disks = await NodeDisks.create((path) => Mount.tmpfs(path, volumeMib * MIB));
   const cluster = await ClusterProcess.start(0, [], disks.directory);
   const dispose = async (): Promise<void> => {
@@ -31,7 +31,7 @@ async function start(nodes: number, volumeMib: number, executable = command) {
     await disks[Symbol.asyncDispose]();
   };
   try {
-    for (let count = 0; count < nodes; count += 1) await cluster.add(flags, [], executable);
+    for (let count = 0; count < nodes; count += 1) await cluster.add(flags);
   } catch (error) {
     await dispose();
     throw error;
@@ -158,25 +158,6 @@ async function catchUpAtLimit(): Promise<void> {
   await awaitCleanup();
   assert.equal(test.cluster.nodes[0]?.stderr.split(CUTOFF).length, cutoffs, 'its return has dropped tombstones');
   print(`a follower has caught up with ${mebibytes((await storedMib()) * MIB)} of tombstones`);
-}
-
-async function upgrade(): Promise<void> {
-  if (values.previous === undefined) return print('the upgrade is skipped without --previous');
-  await using test = await start(3, 180, commandIn(values.previous));
-  await test.churn(55);
-  for (const node of test.cluster.nodes) {
-    await node.stop();
-    await node.start();
-    await test.catchUp(node);
-    const warns = async () => (await holdfast(['doctor', '--json', '--node', node.address])).stdout;
-    await until('doctor warns', async () => /tombstones-high.*take 100%/s.test(await warns()) || undefined);
-  }
-  await awaitCleanup();
-  assert.equal(test.cutoffs(), 0, 'the upgrade has dropped tombstones');
-  print((await test.ask('doctor')).stdout);
-  await test.churn(12);
-  await until('more deletions cause a cutoff', async () => test.cutoffs() > 0 || undefined);
-  print('the upgrade has dropped no tombstone, and doctor warned from the first upgraded node on');
 }
 
 for (const name of positionals.length > 0 ? positionals : Object.keys(cases)) {

@@ -1,4 +1,4 @@
-/** The token and the reason of an ending, before and after the switch to state machine version 10. */
+/** The token and the reason of an ending, with the programs of both releases. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client } from '@holdfast/client';
@@ -9,9 +9,8 @@ import { connect } from './streams.ts';
 /**
  * Ends a session with a reason through each node, whichever release it runs. The clients of both releases must then get
  * its events and its row in the history.
- * @param isRecorded whether the cluster has switched
  */
-export async function endsWithReason(nodes: readonly string[], isRecorded: boolean): Promise<void> {
+export async function endsWithReason(nodes: readonly string[]): Promise<void> {
   for (const address of nodes) {
     await using client = new Client({ nodes: [address], leaderWrites: false, timeoutMs: TIMEOUT_MS });
     await using old = await releasedClient([address]);
@@ -20,8 +19,7 @@ export async function endsWithReason(nodes: readonly string[], isRecorded: boole
     await client.regenerate(`${id}:old`, id);
     assert.equal(await client.delete(id, { reason: 'ticket 4711' }), 1);
     const [row] = (await client.endedSessions(user)).items;
-    const expected = isRecorded ? ['local', 'ticket 4711', ['192.0.2.7']] : [null, null, []];
-    assert.deepEqual([row?.user, row?.by, row?.reason, row?.addresses], [user, ...expected]);
+    assert.deepEqual([row?.user, row?.by, row?.reason, row?.addresses], [user, 'local', 'ticket 4711', ['192.0.2.7']]);
     assert.equal((await old.endedSessions(user)).items[0]?.cause, 'deleted');
     for (const each of [client, old]) {
       await using watch = each.watch({ user, fromRevision: revision + 1 });
@@ -31,14 +29,14 @@ export async function endsWithReason(nodes: readonly string[], isRecorded: boole
         ['delete', 'deleted'],
       ]) {
         const { value } = await watch.next();
-        assert.deepEqual([value?.type, value?.cause ?? null], [type, isRecorded ? cause : null]);
+        assert.deepEqual([value?.type, value?.cause], [type, cause]);
       }
     }
     assert.match(await runReleased('history', '--user', user, '--node', address), /deleted/);
   }
 }
 
-/** After the switch, the history names the token of a DEL through a proxy of either release. */
+/** The history names the token of a DEL through a proxy of either release. */
 export async function namesTokenThrough(proxies: readonly string[], nodes: readonly string[]): Promise<void> {
   await using client = new Client({ nodes: [...nodes], timeoutMs: TIMEOUT_MS });
   for (const address of proxies) {

@@ -1,4 +1,4 @@
-/** Policies and the users of Redis keys, before and after the switch to state machine version 9. */
+/** Policies and the users of Redis keys. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { Client } from '@holdfast/client';
@@ -6,20 +6,6 @@ import { TIMEOUT_MS } from './loaded-cluster.ts';
 import { connect } from './streams.ts';
 
 const policy = { type: 'set-policy', pattern: 'policy:*', db: 0, stayDeletedMs: 600_000 } as const;
-
-/** @param listeners Redis addresses, at which a deleted key must still come back */
-export async function refusesPolicies(nodes: readonly string[], listeners: readonly string[]): Promise<void> {
-  for (const address of nodes) {
-    await using client = new Client({ nodes: [address], leaderWrites: false, timeoutMs: TIMEOUT_MS });
-    await assert.rejects(client.execute(policy), { code: 'NOT_SUPPORTED' });
-  }
-  for (const address of listeners) {
-    using redis = connect(address);
-    await redis.pipeline().set('policy:early', 1).del('policy:early').set('policy:early', 2).exec();
-    await assert.rejects(redis.call('SESSION.SETUSER', 'policy:early', 'ann'));
-    assert.equal(await redis.getdel('policy:early'), '2');
-  }
-}
 
 /** @param listeners Redis addresses, which may be those of the previous release's proxies */
 export async function servesPolicies(nodes: readonly string[], listeners: readonly string[]): Promise<void> {

@@ -9,7 +9,7 @@ import { Program } from '../program.ts';
 import { requires } from '../stress-tests/criteria.ts';
 import { print } from '../stress-tests/output.ts';
 import { namesTokenThrough } from './actors.ts';
-import { LoadedCluster, TIMEOUT_MS } from './loaded-cluster.ts';
+import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { LoginRecords } from './login-records.ts';
 import { servesPolicies } from './policies.ts';
 import { released, runReleased } from './release.ts';
@@ -107,9 +107,11 @@ export async function upgradesWithProxies(): Promise<void> {
   await verify('rollback, also after a kill, and the check of 0.11.0 passes', '0.11.0');
 
   await early.upgrade();
-  for (const node of await leaderLast()) {
+  const order = await leaderLast();
+  for (const node of order) {
     await node.stop();
-    await cluster.start(node, []);
+    // Only the end of a node's output is kept, and the load's audit records soon displace the message of the switch.
+    await Promise.all([cluster.start(node, []), node === order.at(-1) && untilSwitched(processes.nodes)]);
   }
   await namesTokenThrough([late.address, early.address], processes.addresses);
   await logins.check();

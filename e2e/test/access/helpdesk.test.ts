@@ -3,18 +3,12 @@
  * new one is covered. Every ID and value holds a mark that no request of the helpdesk contains.
  */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { RequestService } from '../../../packages/frontend/src/index.ts';
 import { type Failure, type RequestError, retryRules } from '../../../packages/protocol/src/index.ts';
 import { commandOf } from '../../../packages/redis/src/commands/table.ts';
-import { hasHistory } from '../../../packages/sessions/test/previous-release.ts';
-import { skip } from '../../../test-kit/src/skip.ts';
 import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
-import { builtRelease, VERSION_9_COMMIT } from '../../src/built-release.ts';
 import { ProxyProcess } from '../../src/proxy-process.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 import { sampleArguments, sampleRequests } from './samples.ts';
@@ -152,34 +146,7 @@ describe("a helpdesk's token", function () {
       await using proxy = await ProxyProcess.start(cluster.nodes.map(({ address }) => address));
       await tryRedis(proxy.port, holder());
     });
-
-    it(`is a monitor's to a proxy of 0.10.0, ${kind}`, async function () {
-      if (!hasHistory()) skip(this, 'needs the Git history');
-      const previous = join(await builtRelease(VERSION_9_COMMIT), 'packages/cli/bin/holdfast.js');
-      await using proxy = await ProxyProcess.start(
-        cluster.nodes.map(({ address }) => address),
-        [],
-        [],
-        previous,
-      );
-      await tryRedis(proxy.port, holder());
-      const replies = await new Wire(proxy.port).end(
-        `auth ${holder().redis.options.password}\r\nping\r\nget ${KNOWN}\r\n`,
-      );
-      assert.match(replies, /^\+OK\r\n\+PONG\r\n-NOPERM .* has the role monitor/);
-    });
   }
-
-  it("is listed as a monitor's by a client of 0.10.0", async function () {
-    if (!hasHistory()) skip(this, 'needs the Git history');
-    const previous = join(await builtRelease(VERSION_9_COMMIT), 'packages/cli/bin/holdfast.js');
-    const words = [previous, 'token', 'list', '--json', '--node', cluster.nodes[1]?.address ?? ''];
-    const { stdout } = await promisify(execFile)(process.execPath, words);
-    const rolesIn = ({ items }: { items: readonly { role: string }[] }) => items.map(({ role }) => role);
-    assert.deepEqual(rolesIn(JSON.parse(stdout)), ['monitor', 'monitor']);
-    const listed = await cluster.root.native.execute<'list-tokens'>({ type: 'list-tokens' });
-    assert.deepEqual(rolesIn(listed), ['helpdesk', 'helpdesk']);
-  });
 
   it('sees no ID in any error of the writes that are made on its behalf', async () => {
     const holder = holders.unscoped ?? assert.fail();

@@ -51,8 +51,6 @@ export function sampleRequests(): readonly Request[] {
     { type: 'redis-get', ids: ['elsewhere'], isPipeline: false },
     { type: 'redis-watch', ids: ['elsewhere'] },
     { type: 'redis-changes', from: null, waitMs: 0, removesExpired: false },
-    { type: 'redis-subscribe', stream: 1, changes: [] },
-    { type: 'redis-receive', stream: 1, waitMs: 0 },
     { type: 'redis-stream-update', stream: 1, waitsForPeers: false, changes: [] },
     { type: 'redis-stream-read', stream: 1, waitMs: 0, from: null },
     {
@@ -61,7 +59,6 @@ export function sampleRequests(): readonly Request[] {
       first: 1,
       messages: [{ database: 0, isSharded: false, channel: key, message: key }],
     },
-    { type: 'redis-publish', database: 0, isSharded: false, channel: key, message: key },
     { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null },
     { type: 'restore-drop', restoreId: 'r' },
     ...(fc.sample(fc.oneof(command, query), { seed: 1, numRuns: 1_500 }) as Request[]),

@@ -102,22 +102,18 @@ function notAnAddress(name: string, value: string): RequestError {
  */
 export function pathOption(name: string): (value: string) => string {
   return (value) => {
+    if (existsSync(value)) return value;
+    if (value === '') throw usageError(`${name} is empty`, 'specify a path; check for an unset shell variable');
     const problem = pathProblem(value);
-    if (problem === undefined || existsSync(value)) return uncheckedPathOption(name)(value);
+    if (problem === undefined) {
+      if (!/^~[^/]*(\/|$)/.test(value)) return value;
+      throw usageError(`${name} ${value}: the shell did not expand ~`, 'write "$HOME/…"');
+    }
     if (value === '-' && /-(file|cert|key|ca)$/.test(name)) {
       const hint = name === '--from-file' ? 'to read a pipe, specify /dev/stdin' : 'specify the path of a file';
       throw usageError(`${name} does not take - for standard input`, hint);
     }
     throw usageError(`${name}: ${problem}`, 'specify a local path; a tool such as rclone copies to remote storage');
-  };
-}
-
-/** Rejects only an empty path, or a ~ that the shell did not expand. Other checks happen when the path is used. */
-export function uncheckedPathOption(name: string): (value: string) => string {
-  return (value) => {
-    if (value === '') throw usageError(`${name} is empty`, 'specify a path; check for an unset shell variable');
-    if (!/^~[^/]*(\/|$)/.test(value) || existsSync(value)) return value;
-    throw usageError(`${name} ${value}: the shell did not expand ~`, 'write "$HOME/…"');
   };
 }
 

@@ -58,19 +58,9 @@ describe('drain', () => {
     assert.deepEqual(await requested('drain n1 --for 0'), ['n1 is no longer draining\n', drain(0)]);
   });
 
-  it('works with nodes of the first release, which cannot be marked as drained', async () => {
+  it('warns if it cannot mark the node, also with --json', async () => {
     drained = () => {
-      throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'operation 85' });
-    };
-    const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
-    const { exitCode, stderr, stdout } = await io.run('drain n1');
-    assert.deepEqual([exitCode, stdout], [0, 'n1 may be stopped; 2 of 3 voters stay up\n']);
-    assert.match(stderr, /readyz may still report ready/);
-  });
-
-  it('warns with --json too', async () => {
-    drained = () => {
-      throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'operation 85' });
+      throw new RequestError({ code: 'NOT_READY', problem: 'this node is starting' });
     };
     const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
     const { stderr, stdout } = await io.run('drain n2 --json');

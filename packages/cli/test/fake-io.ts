@@ -68,7 +68,7 @@ export class FakeIo implements Io {
   stdinEnds: Promise<void> = Promise.resolve();
   /** Returns the response to each request; may throw. */
   respond: (request: Request) => unknown = () => metadata;
-  /** Undefined imitates the first release, which has no overview. */
+  /** Undefined imitates a scoped token, which gets no overview. */
   overview: (() => Overview) | undefined;
   node: () => Promise<StartedNode> = async () => {
     throw new Error('no node expected');
@@ -151,7 +151,7 @@ export class FakeIo implements Io {
     };
   }
   #overviewNow(): Answers['overview'] {
-    if (this.overview === undefined) throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'operation 84' });
+    if (this.overview === undefined) throw new RequestError({ code: 'FORBIDDEN', problem: 'scoped', hint: '' });
     return { overview: this.overview() };
   }
   #deleteMany(filter: ListFilter, options: DeleteManyOptions | undefined): number {

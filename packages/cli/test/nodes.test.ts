@@ -92,14 +92,20 @@ describe('start', () => {
     assert.match(io.errors, /holdfast start --data OTHER_DIR --listen HOST:PORT --join 127\.0\.0\.1:7400/);
   });
 
-  it('starts with a URL as --backup-dir, and keeps its protection in the command for another node', async () => {
+  it('keeps its protection in the command for another node', async () => {
     const io = new FakeIo();
     io.node = async () => runningNode();
-    const running = io.run('start --data d --backup-dir gs://bucket/b --backup-every 1h --encryption-key-file keys');
-    await until(() => /backup failed/.test(io.errors));
+    const running = io.run('start --data d --encryption-key-file keys');
+    await until(() => /add a node/.test(io.errors));
     io.stop('SIGTERM');
     assert.equal((await running).exitCode, 0);
     assert.match(io.errors, /add a node: .* --encryption-key-file keys\n/);
+  });
+
+  it('refuses a URL as --backup-dir, to which no backup could be written', async () => {
+    const { exitCode, stderr } = await new FakeIo().run('start --data d --backup-dir gs://bucket/b --backup-every 1h');
+    assert.equal(exitCode, 2);
+    assert.match(stderr, /--backup-dir: gs:..bucket.b is not a local path/);
   });
 
   it('prints a link to the dashboard that works, or says what is missing', async () => {

@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict';
-import { RequestError } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
-import { FakeIo } from './fake-io.ts';
 import { connectedIo } from './properties/commands.ts';
 
 describe('policy and set-user commands', () => {
@@ -145,18 +143,5 @@ describe('policy and set-user commands', () => {
     assert.equal((await run('set-user u:3 --db 2')).exitCode, 2);
     await run('set-user u:3 --clear --db 2');
     assert.deepEqual(await json('count --user ann'), { count: 0 });
-  });
-
-  it('say what to do at a node of an earlier release', async () => {
-    const older = () => {
-      const io = new FakeIo();
-      io.respond = () => {
-        throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'operation 23', reason: 'unknown-operation' });
-      };
-      return io;
-    };
-    for (const line of ['policy set sess:*', 'policy remove sess:*', 'set-user a ann'])
-      assert.match((await older().run(line)).stderr, /upgrade every member first/);
-    assert.equal((await older().run('policy list --json')).stdout, '{"items":[]}\n');
   });
 });

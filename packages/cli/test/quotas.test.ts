@@ -6,12 +6,11 @@ const token = { name: 'shop', role: 'app', prefix: 'shop:', db: null, createdAt:
 const limits = { prefix: 'shop:', db: 0, sessionsMax: 10, sizeBytesMax: 4_096, evictAfterMs: null };
 const quota = { ...limits, sessions: 3, sizeBytes: 900, isCounted: true, evictedTotal: 0 };
 
-/** @param knowsQuotas false: it answers as release 0.2.0 does */
-async function run(line: string, knowsQuotas = true) {
+async function run(line: string, acceptsQuotas = true) {
   const io = new FakeIo();
   io.respond = ({ type }: Request) => {
-    if (!knowsQuotas && type.includes('quota'))
-      throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'the operation is not available to clients' });
+    if (!acceptsQuotas && type === 'set-quota')
+      throw new RequestError({ code: 'VALIDATION', problem: 'too many quotas', hint: '' });
     if (type === 'list-tokens' || type === 'list-quotas') return { items: [type === 'list-tokens' ? token : quota] };
     return type === 'create-token' ? token : { existed: true };
   };
@@ -24,9 +23,8 @@ describe('quota commands', () => {
     assert.deepEqual(requests.at(-1), { type: 'set-quota', ...limits, sizeBytesMax: null, evictAfterMs: 60_000 });
   });
 
-  it('show usage beside the tokens, also at a node of an earlier release', async () => {
+  it('show usage beside the tokens', async () => {
     assert.match((await run('token list')).stdout, /\t3\/10\t900\/4096\t\n$/);
-    assert.equal(JSON.parse((await run('token list --json', false)).stdout).items[0].quota, null);
   });
 
   it('leave no token behind if its quota is refused', async () => {
@@ -35,7 +33,7 @@ describe('quota commands', () => {
       false,
     );
     assert.equal(stdout, '');
-    assert.match(stderr, /upgrade every member/);
+    assert.match(stderr, /too many quotas/);
     assert.deepEqual(requests.at(-1), { type: 'revoke-token', name: 'shop' });
   });
 

@@ -30,10 +30,4 @@ describe('clients', () => {
     io.overview = () => overviewOf(trafficOf('web'));
     assert.equal((await io.run('clients')).stdout, 'web\tweb\t900\t30\t90000\t400000\t35%\tweb\n');
   });
-
-  it('says so if the node is too old', async () => {
-    const io = new FakeIo();
-    io.overview = () => overviewOf();
-    assert.match((await io.run('clients')).stderr, /query a node of version 0.3.0/);
-  });
 });

@@ -153,11 +153,4 @@ describe('top', () => {
       [overview, overview],
     );
   });
-
-  it('names an alternative for a node of the first release, which has no overview', async () => {
-    const io = new FakeIo();
-    const { exitCode, stderr } = await io.run('top');
-    assert.equal(exitCode, 1);
-    assert.match(stderr, /^error: .*too old.* holdfast status/);
-  });
 });

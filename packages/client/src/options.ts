@@ -57,10 +57,7 @@ export interface RequestOptions {
    * results.
    */
   readonly requestId?: string | undefined;
-  /**
-   * Why this write ends sessions, for the history and the events: up to 100 bytes of printable text. It is dropped below
-   * state machine version 10.
-   */
+  /** Why this write ends sessions, for the history and the events: up to 100 bytes of printable text. */
   readonly reason?: string | undefined;
 }
 

@@ -27,11 +27,6 @@ describe('a relayed write', () => {
     assert.equal((await send()).wire.arriveByMs, 5_999);
   });
 
-  it('carries no deadline to a node of the previous release', async () => {
-    for (const node of [virtual.a, virtual.b]) node.extensions = { cancelFrames: true };
-    assert.equal((await send()).wire.arriveByMs, undefined);
-  });
-
   for (const [deadlineMs, title, expected] of [
     [1_000, 'is confirmed ahead of the next write, which could delay that on a narrow link', ['confirm', 'requests']],
     [0, 'is not confirmed with the next write if it may have left late', ['requests']],

@@ -15,7 +15,7 @@ describe('the connector', () => {
   it('dials again if a connection is lost between its handshake and its adoption', async () => {
     let dials = 0;
     Connection.open = async (_dialler, address) => {
-      const welcome = { clusterId: 'c', logTimeMs: 1 };
+      const welcome = { clusterId: 'c', logTimeMs: 1, extensions: {} };
       const opened = { address, welcome, identity: {}, openedAtMs: 0, memberAddresses: [], close: async () => {} };
       return { ...opened, draining: ++dials === 1 } as unknown as Connection;
     };

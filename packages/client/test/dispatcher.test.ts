@@ -23,7 +23,6 @@ const calls = {
   read: (client: Client) => client.get('k'),
   write: (client: Client) => client.store('k', 1),
   removal: (client: Client) => client.execute({ type: 'remove-member', nodeId: 1 }),
-  message: (client: Client) => client.execute({ type: 'redis-publish', ...message }),
   batch: (client: Client) =>
     client.execute({ type: 'redis-publish-batch', publisher: new Uint8Array(16), first: 1, messages: [message] }),
 };
@@ -121,7 +120,6 @@ describe('a client in virtual time', () => {
       ['write', notReady, 'ok'],
       ['write', revoked, 'OUTCOME_UNKNOWN after NOT_AUTHORISED'],
       ['read', revoked, 'NOT_AUTHORISED'],
-      ['message', undefined, 'TIMEOUT'],
     ] as const;
     for (const [name, failure, outcome] of losses) {
       it(`${outcome === 'ok' ? 'a' : 'no'} ${name} whose connection ends with ${failure?.code ?? 'a crash'}`, async () => {

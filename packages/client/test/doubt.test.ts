@@ -64,8 +64,8 @@ describe('retries on another node', () => {
     };
     const client = clientOf([node]);
     await Promise.all(['a', 'b', 'c'].map((id) => client.store(id, 1)));
-    assert.equal(node.hellos.at(-1)?.createdMs, clusterMs);
-    assert.equal(node.hellos.length, 2);
+    assert.equal(node.got.at(-1)?.hello.createdMs, clusterMs);
+    assert.equal(node.hellos.length, 1);
   });
 
   it('a request is retried until its node serves clients', async () => {

@@ -291,7 +291,7 @@ describe('the handshake', () => {
     const node = await startNode();
     node.token = token;
     assert.equal((await clientOf([node], { token }).get('a'))?.id, 'a');
-    // As clients of the first release do.
+    // As embedded clients do.
     const host = await createHost({});
     assert.equal((await clientOf([node], { token, host }).get('b'))?.id, 'b');
     await host.close();

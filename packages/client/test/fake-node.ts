@@ -5,15 +5,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Advice,
   type Answers,
+  type Authenticate,
+  type Challenge,
   type ClientCommand,
-  decodeAuthCode,
+  decodeAuthenticate,
   decodeCommandBody,
   decodeHello,
   decodeIdentify,
   decodeQuery,
   decodeRequestFrame,
+  type Extensions,
   encodeAdvice,
-  encodeErrorFrame,
+  encodeChallenge,
   encodeLeader,
   encodeReplyFrame,
   encodeResponse,
@@ -22,17 +25,21 @@ import {
   type FailureCode,
   frameKind,
   type Hello,
-  handshakeAuthCode,
   isClientCommandCode,
+  nodeAuthCode,
+  nodeFeatures,
   type Operation,
   type Request,
   RequestError,
+  verifierOf,
+  verifyClientAuthCode,
   type Welcome,
   type WireReply,
   type WireRequest,
 } from '@holdfast/protocol';
 import { type Channel, createHost, type Host } from '@holdfast/transport';
 import { metadata } from '../../../test-kit/src/metadata.ts';
+import { refuseClient } from '../../node/src/clients/client-listener.ts';
 import { setTimeout } from '../../transport/src/timers.ts';
 import { pingRequest } from '../src/connections/probes.ts';
 import { Client, type ClientOptions } from '../src/index.ts';
@@ -59,10 +66,11 @@ export class FakeNode {
   token: Uint8Array | undefined;
   members: Welcome['members'] = [];
   name = 'n1';
-  extensions: Welcome['extensions'];
+  /** Added to those that every node sends. */
+  extensions: Extensions = {};
   /** The leader that the node reports. */
   leader: string | null = null;
-  /** If set, sent instead of a welcome. */
+  /** If set, sent instead of a challenge. */
   refusal: Failure | undefined;
   silentHandshake = false;
   /** The number of probes that it got. They are not in `got`. */
@@ -100,50 +108,49 @@ export class FakeNode {
     channel.onClose = () => this.channels.delete(channel);
     channel.onFrame = (frame) => {
       if (this.silentHandshake) return;
-      let hello = decodeHello(frame);
+      const hello = decodeHello(frame);
       this.hellos.push(hello);
-      if (this.refusal !== undefined) {
-        channel.send(encodeErrorFrame(this.refusal));
-        void channel.close();
-        return;
-      }
-      const nonce = new Uint8Array(randomBytes(32));
-      const known = {
-        clusterId: this.clusterId,
-        clientPeerId: channel.remote.peerId,
-        nodePeerId: this.host.peerId,
-        clientNonce: hello.nonce,
-        nodeNonce: nonce,
-      };
-      const { token } = this;
-      channel.send(
-        encodeWelcome({
-          protocolVersion: 1,
-          clusterId: this.clusterId,
-          name: this.name,
-          logTimeMs: this.logTimeMs,
-          leader: this.leader,
-          members: this.members,
-          ...(this.extensions && { extensions: this.extensions }),
-          nonce,
-          tokenRequired: token !== undefined,
-          authCode: token === undefined ? null : handshakeAuthCode(token, 'node', known),
-        }),
-      );
-      let proven = token === undefined;
-      let frames = 0;
-      channel.onFrame = (next) => {
-        if (!proven && token !== undefined) {
-          assert.equal(frameKind(next), 'proof');
-          proven = Buffer.from(decodeAuthCode(next)).equals(handshakeAuthCode(token, 'client', known));
-          if (!proven) channel.send(encodeErrorFrame({ code: 'NOT_AUTHORISED', problem: 'wrong proof', hint: '' }));
-          return;
-        }
-        if (frameKind(next) === 'confirm' || frameKind(next) === 'read-clock') return;
-        if (frameKind(next) === 'cancel') this.cancellations += 1;
-        else if (frameKind(next) === 'identify') hello = { ...hello, ...decodeIdentify(next) };
-        else this.#serve(channel, hello, ++frames, next);
-      };
+      if (this.refusal !== undefined) return refuseClient(channel, this.refusal);
+      const challenge = { clusterId: this.clusterId, nonce: new Uint8Array(randomBytes(32)) };
+      channel.send(encodeChallenge(challenge));
+      channel.onFrame = (next) => this.#welcome(channel, hello, challenge, decodeAuthenticate(next));
+    };
+  }
+
+  #welcome(channel: Channel, first: Hello, challenge: Challenge, { authCodes }: Authenticate): void {
+    const transcript = {
+      clusterId: challenge.clusterId,
+      clientPeerId: channel.remote.peerId,
+      nodePeerId: this.host.peerId,
+      clientNonce: first.nonce,
+      nodeNonce: challenge.nonce,
+    };
+    const verifier = this.token && verifierOf(this.token);
+    if (verifier && !authCodes.some(({ authCode }) => verifyClientAuthCode(verifier, authCode, transcript))) {
+      refuseClient(channel, { code: 'NOT_AUTHORISED', problem: 'wrong token', hint: '' });
+      return;
+    }
+    const { name, logTimeMs, leader, members } = this;
+    channel.send(
+      encodeWelcome({
+        protocolVersion: 1,
+        ...challenge,
+        name,
+        logTimeMs,
+        leader,
+        members,
+        tokenRequired: false,
+        authCode: verifier === undefined ? null : nodeAuthCode(verifier, transcript),
+        extensions: { ...nodeFeatures, ...this.extensions },
+      }),
+    );
+    let hello = first;
+    let frames = 0;
+    channel.onFrame = (next) => {
+      if (frameKind(next) === 'confirm' || frameKind(next) === 'read-clock') return;
+      if (frameKind(next) === 'cancel') this.cancellations += 1;
+      else if (frameKind(next) === 'identify') hello = { ...hello, ...decodeIdentify(next) };
+      else this.#serve(channel, hello, ++frames, next);
     };
   }
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { mock } from 'node:test';
-import { legacyLimits, limits } from '@holdfast/protocol';
+import { limits } from '@holdfast/protocol';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { Connection } from '../src/connections/connection.ts';
 import { ReadyQueue } from '../src/overload/ready-queue.ts';
@@ -104,19 +104,16 @@ describe("a client's dispatcher", () => {
   it('lets no small cached response overtake a large one, except in a retry', async () => {
     const dispatcher = await connect();
     const { body } = test.got[0]?.wire ?? assert.fail();
-    const submit = (share: number, bytes = body) =>
+    const submit = (share: number) =>
       dispatcher.submit(
-        new OpenRequest('store', bytes, [], 80, () => ({}), false, share * limits.clientKeptBytesMax),
+        new OpenRequest('store', body, [], 80, () => ({}), false, share * limits.clientKeptBytesMax),
         undefined,
       );
     test.script.push({ code: 'TIMEOUT', timeoutMs: 1 });
-    const calls = [
-      submit(0, new Uint8Array(legacyLimits.commandBytesMax + 1)),
-      ...[0.25, 0.5, 0.5, 0, 0.125].map((share) => submit(share)),
-    ];
+    const calls = [0.25, 0.5, 0.5, 0, 0.125].map(submit);
     const outcomes = () => Promise.all(calls.map((call) => test.outcome(call, 0)));
-    assert.deepEqual(await outcomes(), ['TOO_LARGE', 'pending', 'ok', 'pending', 'ok', 'pending']);
-    assert.equal(await test.outcome(Promise.all(calls.slice(1)), 20), 'ok');
+    assert.deepEqual(await outcomes(), ['pending', 'ok', 'pending', 'ok', 'pending']);
+    assert.equal(await test.outcome(Promise.all(calls), 20), 'ok');
   });
 
   it('counts the response of a take by its real size', async () => {

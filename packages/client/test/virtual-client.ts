@@ -59,7 +59,7 @@ export class VirtualClient {
   #start(name: string): FakeNode {
     const node = new FakeNode(this.#network.host(name, `${name}:1`));
     const { decide } = node;
-    node.extensions = { cancelFrames: true, identifyFrames: true };
+    node.extensions = { cancelFrames: true };
     node.decide = (got) => {
       this.got.push({ ...got, node: name, atMs: this.clock.monotonicMs() });
       return this.script.shift() ?? decide(got);

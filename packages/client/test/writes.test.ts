@@ -29,21 +29,6 @@ describe('writes of a client', () => {
     assert.equal(clientsOfRefused.at(-1), after);
   });
 
-  it('are not sent to an older node if a per-user limit has a prefix', async () => {
-    const node = await startNode();
-    const client = clientOf([node]);
-    node.decide = () => ({ answer: metadata });
-    const labels = { user: 'ann', userLimit: { sessions: 1, whenFull: 'reject', prefix: 's' } } as const;
-    const refusal = { code: 'NOT_SUPPORTED', message: /state machine version 8/ };
-    await assert.rejects(client.store('s', 1, labels), refusal);
-    await assert.rejects(client.save('s', 1, {}, { labels }), refusal);
-    await assert.rejects(client.txn({ elseDo: [{ type: 'store', id: 's', data: 1, ...labels }] }), refusal);
-    await client.store('s', 1, { ...labels, userLimit: { ...labels.userLimit, prefix: '' } });
-    assert.deepEqual([node.got.length, node.hellos.length], [1, 1]);
-    node.extensions = { limitPrefixes: true };
-    assert.deepEqual(await clientOf([node]).store('s', 1, labels), metadata);
-  });
-
   it('send the intended commands', async () => {
     const node = await startNode();
     const client = clientOf([node]);
@@ -137,7 +122,9 @@ describe('writes of a client', () => {
 });
 
 describe('bulk deletion', () => {
-  const unsupported = { code: 'NOT_SUPPORTED', problem: 'the cluster runs version 3' } as const;
+  const forbidden = { code: 'FORBIDDEN', problem: 'not for this token', hint: '' } as const;
+  /** The user's sessions are not in the index, so the client must list them. */
+  const unindexed = { answer: { deleted: 0, left: 1 } };
   const noEvents = { answer: { events: [], next: { revision: 1, order: 0 } } };
   afterEach(closeAll);
 
@@ -157,7 +144,7 @@ describe('bulk deletion', () => {
         }));
         return { answer: { items, cursor: ids.length > pageSize ? (page.at(-1) ?? null) : null } };
       }
-      if (request.type === 'revoke-sessions') return unsupported;
+      if (request.type === 'revoke-sessions') return unindexed;
       if (request.type === 'watch') return noEvents;
       if (request.type === 'delete-by-user') return { answer: { deleted: 2, left: revisions.size } };
       assert.ok(request.type === 'delete-unchanged');
@@ -194,7 +181,7 @@ describe('bulk deletion', () => {
     const node = await startNode();
     let there = ['old'];
     node.decide = ({ request }) => {
-      if (request.type === 'revoke-sessions') return unsupported;
+      if (request.type === 'revoke-sessions') return unindexed;
       if (request.type === 'watch') return noEvents;
       if (request.type === 'list') {
         const items = there.map((id) => ({ id, data: null, metadata }));
@@ -263,12 +250,12 @@ describe('bulk deletion', () => {
     );
   });
 
-  /** A node below version 4, with one session that is saved between any two requests. */
+  /** A node with one session that is saved between any two requests. */
   async function busySession(): Promise<FakeNode> {
     const node = await startNode();
     let items = [{ id: 'busy', data: null, metadata }];
     node.decide = ({ request }) => {
-      if (request.type === 'revoke-sessions') return unsupported;
+      if (request.type === 'revoke-sessions') return unindexed;
       if (request.type === 'watch') return noEvents;
       if (request.type === 'list') return { answer: { items, cursor: null } };
       if (request.type === 'delete-unchanged') return { answer: { deleted: 0, changed: 1, left: 0 } };
@@ -292,7 +279,7 @@ describe('bulk deletion', () => {
   it('by user and tag succeeds on a node that refuses its report', async () => {
     const node = await busySession();
     const { decide } = node;
-    node.decide = (got) => (got.request.type === 'deletion-report' ? unsupported : decide(got));
+    node.decide = (got) => (got.request.type === 'deletion-report' ? forbidden : decide(got));
     assert.equal(await clientOf([node]).deleteMatching({ user: 'u', tag: 't' }), 1);
   });
 
@@ -301,18 +288,11 @@ describe('bulk deletion', () => {
     const page = { items: [{ id: 'a', data: null, metadata }], cursor: 'next' };
     node.decide = ({ request }) => {
       if (request.type === 'delete-unchanged') return { answer: { deleted: 1, changed: 0, left: 0 } };
-      return request.type === 'list' && request.cursor === null ? { answer: page } : unsupported;
+      return request.type === 'list' && request.cursor === null ? { answer: page } : forbidden;
     };
     const filter = { user: 'u', tag: 't' };
     await assert.rejects(clientOf([node]).deleteMatching(filter), { code: 'TIMEOUT' });
-    const report = { type: 'deletion-report', filter, hasExceptions: false, deleted: 1, error: 'NOT_SUPPORTED' };
+    const report = { type: 'deletion-report', filter, hasExceptions: false, deleted: 1, error: 'FORBIDDEN' };
     assert.deepEqual(node.got.at(-1)?.request, report);
-  });
-
-  it('of a user works below version 4 although the first reply is lost', async () => {
-    const node = await busySession();
-    const { decide } = node;
-    node.decide = (got) => (node.got.length === 1 ? { code: 'OUTCOME_UNKNOWN', requestId: '' } : decide(got));
-    assert.equal(await clientOf([node]).deleteMatching({ prefix: 'b', user: 'u' }), 1);
   });
 });

@@ -10,7 +10,7 @@ import { Submission } from '../src/requests/submission.ts';
 
 /** Apart from administration, only these are left out: they wait by design, or report on the cluster. */
 const omitted = [
-  ...['watch', 'redis-changes', 'redis-subscribe', 'redis-receive', 'redis-stream-update', 'redis-stream-read'],
+  ...['watch', 'redis-changes', 'redis-stream-update', 'redis-stream-read'],
   ...[
     'redis-status',
     'redis-call',

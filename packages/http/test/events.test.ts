@@ -92,7 +92,7 @@ describe('events over HTTP', () => {
       ['', '899999.4294967295', 200],
       ['', '900000.1', 410],
       ['fromRevision=900000', '', 200],
-      ['fromRevision=900000', '900000.0', 200],
+      ['fromRevision=900000', '899999.4294967295', 200],
     ] as const) {
       const headers = { accept: 'text/event-stream', 'last-event-id': lastId };
       const { status, body } = await fetch(`http://${http.address}/v1/events?${query}`, { headers });

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { Client, type ClientOptions } from '@holdfast/client';
-import { encodeAuthCode, formatToken, handshakeAuthCode, type TokenInfo, verifierOf } from '@holdfast/protocol';
-import { createDialler } from '@holdfast/transport/dialler';
+import { formatToken, type TokenInfo, verifierOf } from '@holdfast/protocol';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
-import { until } from '../../../test-kit/src/waiting.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
 import { bytes } from '../../replica/test/messages.ts';
-import { status, TestClient } from './client-fixtures.ts';
 
 const root = Buffer.from(randomBytes(32).toString('hex'));
 const refused = { code: 'NOT_AUTHORISED' };
@@ -69,22 +66,6 @@ describe('authentication on every listener', () => {
     const join = [strict.node.address];
     await assert.rejects(startRedisNode({ join }), refused);
     await assert.rejects(startRedisNode({ join, token: Buffer.from(await create('operator', 'admin')) }), refused);
-  });
-
-  it('requires the root secret from local clients that use the basic handshake', async () => {
-    const dialler = keep(createDialler());
-    for (const secret of [root, bytes(8), undefined]) {
-      const client = new TestClient(await dialler.dial(strict.node.address, '/holdfast/client/1', {}));
-      await client.hello();
-      const { clusterId, nonce, tokenRequired, extensions } = await until('a welcome', async () => client.welcome);
-      assert.deepEqual([tokenRequired, extensions], [true, undefined]);
-      const peers = { clientPeerId: client.channel.selfId ?? '', nodePeerId: strict.node.peerId };
-      const transcript = { clusterId, ...peers, clientNonce: bytes(32), nodeNonce: nonce };
-      if (secret !== undefined) client.channel.send(encodeAuthCode(handshakeAuthCode(secret, 'client', transcript)));
-      await client.send(status(1));
-      await until('a reply or a refusal', async () => client.replies[0] ?? client.refused);
-      assert.equal(client.replies.length, secret === root ? 1 : 0);
-    }
   });
 
   it('accepts a token over Redis and Sentinel, with any user name or none, in a pipeline', async () => {

@@ -1,18 +1,23 @@
 /** A client and a request sink that tests of the client handler watch. */
 
 import {
+  clientAuthCode,
+  clientFeatures,
+  decodeChallenge,
   decodeErrorFrame,
   decodeReplyFrame,
   decodeWelcome,
-  encodeAuthCode,
+  type Extensions,
+  encodeAuthenticate,
   encodeCommandBody,
   encodeHello,
   encodeQuery,
   encodeRequestFrame,
   type Failure,
   frameKind,
+  type HandshakeTranscript,
   type Hello,
-  handshakeAuthCode,
+  markNonce,
   operationCodes,
   type Query,
   type ReplyTarget,
@@ -59,6 +64,8 @@ export class TestSink implements RequestSink {
   }
 }
 
+const clientNonce = markNonce(bytes(32));
+
 export class TestClient {
   readonly frames: Uint8Array[] = [];
   readonly replies: WireReply[] = [];
@@ -66,12 +73,21 @@ export class TestClient {
   welcome: Welcome | undefined;
   refused: Failure | undefined;
   isClosed = false;
+  /** Set once the node has sent its challenge. */
+  transcript: HandshakeTranscript | undefined;
+  /** The root secret with which the client answers the challenge. */
+  secret: Uint8Array | undefined;
+  /** What it sends with that answer. If undefined, it leaves the challenge unanswered. */
+  extensions: Extensions | undefined = clientFeatures;
   readonly channel: Channel;
+  readonly #peerId: string;
 
-  constructor(channel: Channel) {
+  constructor(channel: Channel, peerId = channel.selfId ?? '') {
     this.channel = channel;
+    this.#peerId = peerId;
     channel.onFrame = (frame) => {
       const kind = frameKind(frame);
+      if (kind === 'challenge') this.#authenticate(frame);
       if (kind === 'welcome') this.welcome = decodeWelcome(frame);
       if (kind === 'error') this.refused = decodeErrorFrame(frame);
       if (kind !== 'replies') return;
@@ -86,13 +102,10 @@ export class TestClient {
   /** Connects to a node of a simulated cluster with the root secret. */
   static async connect(cluster: VirtualCluster, address: string): Promise<TestClient> {
     const host = cluster.world.clientHost();
-    const client = new TestClient(await cluster.complete(host.dial(address, '/holdfast/client/1', {})));
+    const client = new TestClient(await cluster.complete(host.dial(address, '/holdfast/client/1', {})), host.peerId);
+    client.secret = rootSecret;
     await client.hello();
     await cluster.until(() => client.welcome !== undefined);
-    const { clusterId, nonce: nodeNonce } = client.welcome as Welcome;
-    const peers = { clientPeerId: host.peerId, nodePeerId: client.channel.remote.peerId };
-    const handshake = { clusterId, ...peers, clientNonce: bytes(32), nodeNonce };
-    client.channel.send(encodeAuthCode(handshakeAuthCode(rootSecret, 'client', handshake)));
     return client;
   }
 
@@ -102,7 +115,7 @@ export class TestClient {
       clientId: bytes(16),
       createdMs: null,
       clusterId: null,
-      nonce: bytes(32),
+      nonce: clientNonce,
       ...fields,
     };
     this.channel.send(encodeHello(hello));
@@ -112,6 +125,16 @@ export class TestClient {
   async send(...requests: WireRequest[]): Promise<void> {
     this.channel.send(joined(encodeRequestFrame(requests)));
     await settled();
+  }
+
+  #authenticate(challenge: Uint8Array): void {
+    const { clusterId, nonce: nodeNonce } = decodeChallenge(challenge);
+    const { channel, secret, extensions } = this;
+    const peers = { clientPeerId: this.#peerId, nodePeerId: channel.remote.peerId };
+    this.transcript = { clusterId, ...peers, clientNonce, nodeNonce };
+    const authCodes =
+      secret === undefined ? [] : [{ tokenName: null, authCode: clientAuthCode(secret, this.transcript) }];
+    if (extensions !== undefined) channel.send(encodeAuthenticate({ authCodes, extensions }));
   }
 }
 

@@ -2,15 +2,14 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
 import {
+  clientFeatures,
   decodeResponse,
   type Extensions,
-  encodeAuthCode,
-  encodeAuthenticate,
   encodeReadClock,
-  handshakeAuthCode,
   limits,
-  offerExtended,
+  nodeAuthCode,
   operationCodes,
+  verifierOf,
 } from '@holdfast/protocol';
 import { createHost } from '@holdfast/transport';
 import { createDialler } from '@holdfast/transport/dialler';
@@ -20,18 +19,7 @@ import { bytes } from '../../replica/test/messages.ts';
 import type { SimulatedChannel } from '../../simulation/src/host/channel.ts';
 import { ClientListener } from '../src/clients/client-listener.ts';
 import { code, get, slowlog, status, store, TestClient } from './client-fixtures.ts';
-import {
-  clients,
-  clock,
-  connect,
-  dial,
-  emptyStatus,
-  handler,
-  meters,
-  serve,
-  sink,
-  useHandler,
-} from './served-handler.ts';
+import { clock, connect, dial, emptyStatus, handler, meters, serve, sink, useHandler } from './served-handler.ts';
 
 const token = new TextEncoder().encode('a secret');
 
@@ -68,18 +56,16 @@ describe('client handler', () => {
   it('gives each write of a proxy a share of the window, and any other client one share', async () => {
     serve();
     const startedOf = async (extensions: Extensions): Promise<number> => {
-      const client = await dial();
-      await client.hello({ nonce: offerExtended(bytes(32)) });
-      client.channel.send(encodeAuthenticate({ authCodes: [], extensions }));
+      const client = await connect({ extensions: { ...clientFeatures, ...extensions } });
       const before = sink.submitted.length;
       await client.send(store(1), store(2), store(3), store(4));
       return sink.submitted.length - before;
     };
     await withThresholds({ 'frontend.admissionWindow': 1 }, async () => {
       assert.equal(await startedOf({}), 1);
-      assert.equal(await startedOf({ proxy: '0.5.0', proxyId: 'not a name' }), 4);
+      assert.equal(await startedOf({ proxy: '1.2.0', proxyId: 'not a name' }), 4);
     });
-    assert.match(handler.proxies.join(), /^0\.5\.0 \S+ \?$/);
+    assert.match(handler.proxies.join(), /^1\.2\.0 \S+ \?$/);
   });
 
   it('gives a new client the log time of its welcome as creation time, and keeps that of an older one', async () => {
@@ -238,9 +224,7 @@ describe('client handler', () => {
 
   it('does not read from a proxy that leaves its clock frames unread', async () => {
     serve();
-    const proxy = await dial();
-    await proxy.hello({ nonce: offerExtended(bytes(32)) });
-    proxy.channel.send(encodeAuthenticate({ authCodes: [], extensions: { proxy: '1.0.0' } }));
+    const proxy = await connect({ extensions: { ...clientFeatures, proxy: '1.0.0' } });
     await proxy.send(get(1), get(2), get(3), get(4));
     proxy.channel.pause();
     // Clock frames are tiny, so other replies fill most of the 4 MiB that may wait.
@@ -276,42 +260,36 @@ describe('client handler', () => {
     assert.equal(client.isClosed, true);
   });
 
-  describe('with a token', () => {
-    async function prove(secret: Uint8Array): Promise<TestClient> {
-      const client = await connect();
-      const handshake = {
-        clusterId: 'cluster',
-        clientPeerId: `client-${clients}`,
-        nodePeerId: 'node',
-        clientNonce: bytes(32),
-        nodeNonce: client.welcome?.nonce ?? bytes(0),
-      };
-      assert.deepEqual(
-        client.welcome?.authCode,
-        handshakeAuthCode(token, 'node', handshake),
-        'the node proves itself too',
-      );
-      client.channel.send(encodeAuthCode(handshakeAuthCode(secret, 'client', handshake)));
-      await settled();
-      return client;
+  it('refuses a client older than 0.11.0 with a final error that names the step', async () => {
+    serve();
+    const first = await dial();
+    await first.hello({ nonce: bytes(32) });
+    const tenth = await connect({ extensions: { memberUpdates: true, largeFrames: true, adviceNotices: true } });
+    for (const { refused, welcome, isClosed } of [first, tenth]) {
+      assert.deepEqual([refused?.code, welcome, isClosed], ['UPGRADE_REQUIRED', undefined, true]);
+      assert.match(JSON.stringify(refused), /older than 0\.11\.0: upgrade this one/);
     }
+  });
 
+  describe('with a token', () => {
     it('serves a client from another machine that proves it', async () => {
       serve({ token, loopback: false });
-      const client = await prove(token);
+      const client = await connect({ secret: token });
+      const expected = nodeAuthCode(verifierOf(token), client.transcript ?? assert.fail());
+      assert.deepEqual(client.welcome?.authCode, expected, 'the node proves itself too');
       await client.send(get(1));
       assert.equal(sink.submitted.length, 1);
     });
 
     it('refuses a wrong auth code', async () => {
       serve({ token, loopback: false });
-      const client = await prove(bytes(8));
+      const client = await connect({ secret: bytes(8) });
       assert.equal(client.refused?.code, 'NOT_AUTHORISED');
     });
 
     it('refuses requests before the auth code', async () => {
       serve({ token, loopback: false });
-      const client = await connect();
+      const client = await connect({ extensions: undefined });
       await client.send(get(1));
       assert.equal(sink.submitted.length, 0);
       assert.equal(client.isClosed, true);
@@ -320,10 +298,9 @@ describe('client handler', () => {
     it('requires no token from local clients, but refuses a wrong one', async () => {
       serve({ token });
       const client = await connect();
-      assert.equal(client.welcome?.tokenRequired, false);
       await client.send(get(1));
       assert.equal(sink.submitted.length, 1);
-      assert.equal((await prove(bytes(8))).refused?.code, 'NOT_AUTHORISED');
+      assert.equal((await connect({ secret: bytes(8) })).refused?.code, 'NOT_AUTHORISED');
     });
   });
 

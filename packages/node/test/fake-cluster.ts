@@ -14,14 +14,12 @@ export interface Condition extends Partial<Reporter> {
   readonly term?: number;
   readonly leader?: string | null;
   readonly clusterId?: string;
-  readonly toldBy?: string;
   /** The codes of the findings about it. */
   readonly findings?: readonly string[];
   /** The members whose last answer to its pings is a minute old. */
   readonly cutFrom?: readonly number[];
   /** The procedure cannot connect to it. */
   readonly isHidden?: boolean;
-  readonly isOldRelease?: boolean;
 }
 
 const START_MS = 100_000;
@@ -96,11 +94,11 @@ export class FakeCluster implements ProcedurePorts {
     }
     if (request.type !== 'overview') return { items, leader: this.leader };
     const findings = items.flatMap(({ name, nodeId, findings = [] }) =>
-      findings.map((code) => ({ code, text: `${name} has ${code}`, ...(!own.isOldRelease && { nodeId }) })),
+      findings.map((code) => ({ code, text: `${name} has ${code}`, nodeId })),
     );
     const voterIds = items.filter(({ role }) => role === 'voter').map(({ nodeId }) => nodeId);
     const links = items.map(({ nodeId }) => ({ nodeId, ageMs: own.cutFrom?.includes(nodeId) ? 60_000 : 0 }));
     const reporter = { nodeId: ownId, notReady: null, refusesStores: false, voterIds, links, ...own };
-    return { overview: { toldBy: `n${ownId}`, ...own, verdict: { findings }, ...(!own.isOldRelease && { reporter }) } };
+    return { overview: { ...own, verdict: { findings }, reporter } };
   }
 }

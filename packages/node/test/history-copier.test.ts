@@ -24,7 +24,7 @@ describe('the log line that says that the history was copied', () => {
   let newer: SessionMachine;
   /** It lacks both endings, and runs the copier. */
   let joined: SessionMachine;
-  /** An undefined member refuses the query, as one of release 0.10.0 does. */
+  /** An undefined member refuses the query. */
   let members: (SessionMachine | undefined)[];
   let disconnected: number | undefined;
   let onQuery: (nodeId: number) => void;

@@ -9,7 +9,6 @@ import { requestJoin } from '../src/membership/join-client.ts';
 import { type JoinReply, type JoinRequest, joinAdmission, joinHandshake } from '../src/membership/join-protocol.ts';
 import { joinServer } from '../src/membership/join-server.ts';
 import { MemberAdmission, type MemberAdmissionPorts } from '../src/membership/member-admission.ts';
-import { forwardingProtocol } from '../src/requests/forwarding-protocol.ts';
 import { TestNetwork } from './test-network.ts';
 
 const token = new TextEncoder().encode('a secret');
@@ -47,8 +46,6 @@ class World {
     } = {},
   ) {
     const host = this.network.host('founder', '127.0.0.1:7401', { loopback: options.loopback ?? true });
-    // Version 0.1.0 is recognized by the lack of this protocol.
-    host.handle(forwardingProtocol.id, (channel) => void channel.close());
     const server = joinServer({
       host,
       clock: this.clock,
@@ -194,18 +191,6 @@ describe('joining', () => {
     assert.deepEqual(await world.join(), reply);
   });
 
-  it('states its version to a member that starts between the dials of the two protocol IDs', async () => {
-    const server = world.member({ isStarted: false });
-    // One dial takes two round trips.
-    world.network.latencyMs = () => 10;
-    world.clock.after(45, () => server.start());
-    assert.deepEqual(await world.join(), reply);
-    assert.deepEqual(
-      world.requests.map(({ machineVersion }) => machineVersion),
-      [MACHINE_VERSION_MAX],
-    );
-  });
-
   it('names the addresses when nobody answers', async () => {
     await assert.rejects(world.join({ addresses: ['127.0.0.1:1', '127.0.0.1:2'] }), (error) => {
       assert.ok(error instanceof RequestError && error.failure.code === 'UNREACHABLE');
@@ -272,7 +257,7 @@ describe('the version of a joining node', () => {
   const joiner = { peerId: 'joiner', nonce: 'n', name: 'n2', address: '127.0.0.1:7402' };
 
   /** Follower and leader, each at the state machine version that it has applied. */
-  function joinThrough(atFollower: number, atLeader: number, machineVersion?: number): Promise<JoinReply> {
+  function joinThrough(atFollower: number, atLeader: number, machineVersion: number): Promise<JoinReply> {
     const handlers: ((request: JoinRequest) => Promise<JoinReply>)[] = [];
     const admissionAt = (version: number, isLeader: boolean) =>
       new MemberAdmission({
@@ -292,9 +277,10 @@ describe('the version of a joining node', () => {
   }
 
   it('is judged by the leader, because a follower may not have applied a switch', async () => {
-    await assert.rejects(joinThrough(4, 5, 4), { code: 'UPGRADE_REQUIRED' });
-    assert.equal((await joinThrough(1, 4, 4)).nodeId, 2);
+    await assert.rejects(joinThrough(10, 11, 10), { code: 'UPGRADE_REQUIRED' });
+    assert.equal((await joinThrough(1, 10, 10)).nodeId, 2);
   });
 
-  it('must be stated, which 0.2.0 does not do', () => assert.rejects(joinThrough(3, 3), /a newer release/));
+  it('must be one that is served, even before the cluster has switched to that', () =>
+    assert.rejects(joinThrough(9, 9, 9), /too old to join/));
 });

@@ -13,7 +13,7 @@ function admissionOn(raft = { isLeader: true, lead: 1 }, leadersRefusal?: Failur
   let onForwarded = (_request: JoinRequest): Promise<unknown> => assert.fail();
   const admission = new MemberAdmission({
     raft,
-    machine: () => ({ members, conf, version: 5 }),
+    machine: () => ({ members, conf, version: 11 }),
     commands: { passTime: step('commit'), run: step('allocate') },
     membership: { addLearner: step('add') },
     queries: {
@@ -30,7 +30,7 @@ function admissionOn(raft = { isLeader: true, lead: 1 }, leadersRefusal?: Failur
     clock: { monotonicMs: () => state.nowMs },
     isReachable: (id: number) => state.running.includes(id),
   } as unknown as MemberAdmissionPorts);
-  const joiner = { peerId: 'new', nonce: 'nonce', name: 'new', address: 'new', machineVersion: 5 };
+  const joiner = { peerId: 'new', nonce: 'nonce', name: 'new', address: 'new', machineVersion: 11 };
   const join = async (request: Partial<JoinRequest> = {}) => admission.admit({ ...joiner, ...request });
   return { state, members, join, receive: () => onForwarded(joiner) };
 }
@@ -57,7 +57,7 @@ describe('a node that joins through the leader', () => {
     ["one member's key and another's name", { peerId: 'p3', name: 'n1' }, /belongs to member n3/, []],
     ["a running voter's name", { name: 'n1' }, /already named n1/, ['commit']],
     ["a running learner's name", { name: 'n2' }, /already named n2/, ['commit']],
-    ['an older state machine', { machineVersion: 4 }, /newer release/, ['commit']],
+    ['an older state machine', { machineVersion: 10 }, /too old to join/, ['commit']],
     ['a removed ID', { formerNodeId: 9 }, removedFromCluster(), ['commit']],
   ] as const;
   for (const [name, request, error, steps] of refused) {
@@ -108,7 +108,7 @@ describe('a join through a follower', () => {
   });
 
   it('goes on to the next address if that follower has been removed', async () => {
-    const unknown: Failure = { code: 'NOT_AUTHORISED', problem: 'peer-1 is not a known member', hint: '' };
+    const unknown: Failure = { code: 'NOT_AUTHORISED', problem: 'unknown', hint: '', reason: 'unknown-member' };
     await assert.rejects(admissionOn(follower, unknown).join(), { code: 'NOT_READY' });
   });
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type Failure, invalid, RequestError } from '@holdfast/protocol';
+import { type Failure, RequestError } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { MessageOutbox } from '../src/gateways/message-outbox.ts';
 import type { PeerQueries } from '../src/rpc/peer-query.ts';
@@ -8,7 +8,6 @@ describe('a message outbox that closes after it has dropped a message', () => {
   const cases: readonly [name: string, failure: Failure | undefined, batchSizes: number[]][] = [
     ['announces the stop once it has reported the loss', undefined, [1, 0]],
     ['announces no stop if its report times out', { code: 'TIMEOUT', timeoutMs: 2_000 }, [1]],
-    ['announces the stop to a release that takes no reports', invalid('unknown query', '').failure, [1, 0]],
   ];
   for (const [name, failure, expected] of cases) {
     it(name, async () => {

@@ -1,7 +1,4 @@
-/**
- * The fixtures are the output of the encoders of releases 0.6.0 to 0.10.0, which agree, for the values below. Only a
- * release may record them.
- */
+/** The fixtures are the output of the encoders of release 0.11.0 for the values below. Only a release may record them. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { decodeArray, encodeArray, type Packed, type ReplyTarget, RequestError } from '@holdfast/protocol';
@@ -33,7 +30,7 @@ import { decodeDescriptor, encodeDescriptor } from '../src/status/node-descripto
 import { decodeMetrics, encodeMetrics } from '../src/status/node-metrics.ts';
 
 const fixtures: Record<string, string> = JSON.parse(
-  readFileSync(new URL('fixtures/peer-frames-0.6.0.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('fixtures/peer-frames-0.11.0.json', import.meta.url), 'utf8'),
 );
 const recorded = (name: string): Uint8Array => new Uint8Array(Buffer.from(fixtures[name] ?? assert.fail(name), 'hex'));
 const hex = (frame: Uint8Array | undefined): string => Buffer.from(frame ?? []).toString('hex');
@@ -63,6 +60,19 @@ function check<T>(name: string, message: Message<T>, value: NoInfer<T>): void {
   });
 }
 
+/** For a frame that has gained the sender's release, which 0.11.0 ignores. */
+function checkWithRelease<T extends { readonly release?: string | undefined }>(
+  name: string,
+  message: Message<T>,
+  value: NoInfer<T>,
+): void {
+  it(name, () => {
+    const expected = encodeArray([...(decodeArray(recorded(name), name) as Packed[]), '1.2.3']);
+    assert.equal(hex(message.encode({ ...value, release: '1.2.3' })), hex(expected));
+    assert.deepEqual(message.decode(recorded(name)), value);
+  });
+}
+
 function checkQuery<K extends QueryKind>(
   kind: K,
   request: RequestOf<K>,
@@ -76,14 +86,14 @@ function checkQuery<K extends QueryKind>(
   check<ResponseOf<K>>(`${name} response`, queryMethods[kind].response, response);
 }
 
-describe('peer frames have the bytes of 0.6.0 to 0.10.0, and may gain fields', () => {
+describe('peer frames have the bytes of 0.11.0, and may gain fields', () => {
   check('join hello', joinHandshake.request, { challenge: filled(32, 1), hasToken: true, useNextSecret: false });
   check('join hello, next secret', joinHandshake.request, {
     challenge: filled(32, 1),
     hasToken: true,
     useNextSecret: true,
   });
-  check('join challenge', joinHandshake.response, {
+  checkWithRelease('join challenge', joinHandshake.response, {
     clusterId: 'cluster',
     challenge: filled(32, 2),
     tokenRequired: true,
@@ -103,7 +113,7 @@ describe('peer frames have the bytes of 0.6.0 to 0.10.0, and may gain fields', (
 
   const claim = { bootCounter: 5, incarnation: 2 ** 40, term: 6, lastIndex: 900, configurationIndex: 8 };
   const route = { clusterId: 'cluster', from: 2, to: 3, epoch: 1 };
-  check('raft hello', peerHandshake.request, { ...route, ...claim, address });
+  checkWithRelease('raft hello', peerHandshake.request, { ...route, ...claim, address });
   check('raft welcome', peerHandshake.response, claim);
   check('raft refusal', peerHandshake.response, 'STALE_BOOT');
 
@@ -134,6 +144,12 @@ describe('peer frames have the bytes of 0.6.0 to 0.10.0, and may gain fields', (
   checkQuery('redis-port', {}, { address: '10.0.0.2:6379', isAdvertised: true });
   checkQuery('redis-port', {}, null, 'redis-port, none');
   checkQuery('slowlog', { limit: 10, token: 'app', reset: false }, { json: '[]' });
+  checkQuery('history', { json: '{}' }, { json: '[]' });
+  checkQuery('history-scan', { json: '{}' }, { json: '[]' });
+  const period = { afterRevision: 5, revision: 9, sinceMs: 1.7e12 };
+  const gap = { afterRevision: 5, before: { revision: 9, order: 2 } };
+  checkQuery('history-pages', gap, { batch: { period, order: 1, pages: [body] } });
+  checkQuery('dropped-messages', { ageMs: 20 }, {});
   checkQuery('redis-state', { body }, authCode);
   checkQuery('echo', { padding: body }, { padding: body });
   checkQuery('packet-loss', { isOutOfService: true }, { hasWorkingPath: false });
@@ -174,7 +190,11 @@ describe('peer frames have the bytes of 0.6.0 to 0.10.0, and may gain fields', (
       hex(encodeRequest('cluster', 9, { ...write, identity: null, operationCode: 64 })),
       fixtures['forwarded query'],
     );
-    assert.equal(hex(encodeReply(9, 'drain', { node: 'n2' })), fixtures['forwarded reply']);
+    // Release 0.11.0 appends a value that it does not read.
+    const replied = decodeArray(recorded('forwarded reply'), 'the fixture').slice(0, -1);
+    assert.equal(hex(encodeReply(9, 'drain', { node: 'n2' })), hex(encodeArray(replied as Packed[])));
+    const acted = { ...write, identity: { ...identity, actor: { by: 'app', reason: 'ticket' } } };
+    assert.equal(hex(encodeRequest('cluster', 9, acted)), fixtures['forwarded write, with an actor']);
     const limited = { ...write, sinceLogTimeMs: 1.7e12, validMs: 200 };
     assert.equal(hex(encodeRequest('cluster', 9, limited)), fixtures['forwarded write, with a validity']);
     const scoped = { ...write, identity: null, operationCode: 64, scope: { prefix: 'a/', db: 1 } };
@@ -206,13 +226,13 @@ describe('peer frames have the bytes of 0.6.0 to 0.10.0, and may gain fields', (
   it('gossip', () => {
     const backup = { timeMs: 1.6e12, runningMs: null, problem: 'failed', warning: null };
     const state = { appliedIndex: 900, term: 6, sessions: 10, wallMs: 1.7e12, bootCounter: 5, backup };
-    const descriptor = { ...member, ...state, role: 'leader', version: '0.6.0', disk: 'low' } as const;
+    const descriptor = { ...member, ...state, role: 'leader', version: '0.11.0', disk: 'low' } as const;
     assert.equal(hex(encodeDescriptor(descriptor, 9)), fixtures.descriptor);
     assert.deepEqual(decodeDescriptor(extended(recorded('descriptor'))), { descriptor, sequence: 9 });
     const metrics = decodeMetrics(recorded('figures'));
     const { http, readP99Ms, redisClients } = metrics.metrics;
     assert.deepEqual([http, readP99Ms, redisClients], ['10.0.0.2:8400', 1.5, 4]);
-    // Release 0.6.0 ignores trailing values here, so only the beginning must match.
+    // Release 0.11.0 ignores trailing values here, so only the beginning must match.
     const before = decodeArray(recorded('figures'), 'the fixture');
     assert.deepEqual(decodeArray(encodeMetrics(metrics), 'the metrics').slice(0, before.length), before);
   });

@@ -8,7 +8,6 @@ type Conditions = Record<number, Condition>;
 type Options = Partial<DrainRequest>;
 const down = { state: 'down', isHidden: true };
 const drained = { findings: ['node-drained'] };
-const old = { isOldRelease: true };
 const lowMemory = { memoryShare: 0.8 };
 const [waits, isForced, isDryRun] = [true, true, true];
 
@@ -71,7 +70,7 @@ describe('a drain', () => {
   describe('is refused, and changes nothing, if', () => {
     const obstacles: Readonly<Record<string, readonly Conditions[]>> = {
       'n2 is down': [{ 2: { state: 'down', term: 9 } }],
-      'n2 is drained': [{ 2: drained }, { 2: { ...drained, ...old } }],
+      'n2 is drained': [{ 2: drained }],
       'n1 (id 2) is drained': [{ 2: { ...drained, name: 'n1' } }],
       'n2 is out of service (starting)': [{ 2: { notReady: 'starting' } }],
       'n2 has a disk that does not respond': [{ 2: { findings: ['disk-stalled'] } }],
@@ -79,17 +78,14 @@ describe('a drain', () => {
         { 2: { disk: 'low', refusesStores: true } },
         { 2: { disk: 'low', refusesStores: true, term: 4, leader: 'n2' } },
       ],
-      'n2 is low on memory': [{ 1: old, 2: lowMemory }, { 2: { findings: ['no-memory'] } }],
+      'n2 is low on memory': [{ 2: lowMemory }, { 2: { findings: ['no-memory'] } }],
       'n2 is lagging': [
         { 2: { appliedIndex: 8 } },
         { 2: { term: 4 } },
         { 2: { leader: null } },
         { 3: { commitIndex: 10 } },
       ],
-      'n1 and n2 cannot reach each other': [
-        { 1: { cutFrom: [2] }, 2: old },
-        { 1: old, 2: { cutFrom: [1] } },
-      ],
+      'n1 and n2 cannot reach each other': [{ 1: { cutFrom: [2] }, 2: { cutFrom: [1] } }],
       'n3 must wait for a membership change': [
         { 2: { isChangingMembers: true } },
         { 2: { voterIds: [1, 2] } },
@@ -143,17 +139,14 @@ describe('a drain', () => {
       [{ 2: lowMemory, 3: lowMemory }, /^warning: n2 is low on memory/],
       [{ 2: lowMemory, 3: down }, /^warning: n2 is low on memory/],
       [{ 1: { refusesStores: true }, 2: { disk: 'low' } }, /^warning: writes already fail/],
-      [{ 1: old, 2: { disk: 'low', findings: ['no-space'] } }, /^warning: writes already fail/],
     ] as const)
       await assertApproved(new FakeCluster(conditions), {}, warning);
   });
 
   it('warns of voters that it could not check, and does not count them with --wait', async () => {
-    await assertApproved(new FakeCluster({ 1: old, 2: old }), {}, /before 0.8.0.*n1 and n2 reach each other$/s);
-    for (const code of ['FORBIDDEN', 'NOT_SUPPORTED'] as const)
-      await assertApproved(clusterThatFails('overview', code), {}, /cannot ask n1/);
+    await assertApproved(clusterThatFails('overview', 'FORBIDDEN'), {}, /cannot ask n1.*n1 and n2 reach each other$/s);
     await assertRefused(clusterThatFails('overview', 'NOT_READY'), {}, /refused$/);
-    for (const stranger of [{ isHidden: true }, { clusterId: 'other' }, { nodeId: 7 }, { ...old, toldBy: 'n7' }]) {
+    for (const stranger of [{ isHidden: true }, { clusterId: 'other' }, { nodeId: 7 }]) {
       await assertApproved(new FakeCluster({ 2: stranger }), {}, /^warning: cannot ask n2/);
       await assertRefused(new FakeCluster({ 2: stranger }), { waits }, /n2 does not respond/);
     }

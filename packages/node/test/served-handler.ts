@@ -16,7 +16,7 @@ export let clock: ManualClock;
 let network: TestNetwork;
 export let sink: TestSink;
 export let handler: ClientHandler;
-export let clients: number;
+let clients: number;
 export let meters: Meters;
 
 /** Gives each test of the calling suite a new network and sink. */
@@ -48,7 +48,7 @@ export function serve(
     randomBytes: (size) => bytes(size, 9),
     log: silentLog,
     requests: testService(sink, { clock, meter: meters.requests, soon: options.soon ?? queueMicrotask }),
-    welcome: () => ({ name: 'n1', logTimeMs: 77, leader: '127.0.0.1:7400', members: [] }),
+    welcome: () => ({ name: 'n1', logTimeMs: 77, leader: '127.0.0.1:7400', members: [], extensions: {} }),
   });
   handler.start();
 }
@@ -56,11 +56,11 @@ export function serve(
 export async function dial(): Promise<TestClient> {
   clients += 1;
   const host = network.host(`client-${clients}`);
-  return new TestClient(await host.dial('127.0.0.1:7400', '/holdfast/client/1', {}));
+  return new TestClient(await host.dial('127.0.0.1:7400', '/holdfast/client/1', {}), host.peerId);
 }
 
-export async function connect(): Promise<TestClient> {
-  const client = await dial();
+export async function connect(settings: Partial<Pick<TestClient, 'secret' | 'extensions'>> = {}): Promise<TestClient> {
+  const client = Object.assign(await dial(), settings);
   await client.hello();
   return client;
 }

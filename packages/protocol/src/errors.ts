@@ -18,7 +18,7 @@ export type Failure =
     }
   /** The user has reached the session limit. */
   | { readonly code: 'USER_LIMIT'; readonly user: string; readonly sessionsMax: number }
-  /** The write would exceed a key prefix's or database's quota, and wrote nothing. Clients before 0.3.0 see VALIDATION. */
+  /** The write would exceed a key prefix's or database's quota, and wrote nothing. */
   | { readonly code: 'QUOTA_EXCEEDED'; readonly problem: string }
   /** Events before `revision` are no longer retained. Read the sessions again and start a new watch. */
   | { readonly code: 'COMPACTED'; readonly revision: number }
@@ -48,14 +48,11 @@ export type Failure =
   | { readonly code: 'OUTCOME_UNKNOWN'; readonly requestId: string }
   /** The client's deduplication record has expired, so a retry cannot be recognized. This attempt wrote nothing. */
   | { readonly code: 'CLIENT_EXPIRED'; readonly reason?: FailureReason }
-  /**
-   * An earlier attempt with this request id was applied, and its result is no longer kept. Do not send the write anew.
-   * Clients before 0.3.0 report it as INTERNAL.
-   */
+  /** An earlier attempt with this request id was applied, and its result is no longer kept. Do not send the write anew. */
   | { readonly code: 'RESULT_DROPPED'; readonly problem: string }
   /** The node belongs to a different cluster than expected. */
   | { readonly code: 'WRONG_CLUSTER'; readonly expected: string; readonly actual: string }
-  /** The data directory, a node or a reply uses a format that this version does not support. */
+  /** The data directory or a reply has a format that this version does not support, or one of two programs is too old. */
   | { readonly code: 'UPGRADE_REQUIRED'; readonly problem: string }
   /** Stored bytes are damaged. */
   | { readonly code: 'CORRUPT'; readonly problem: string; readonly hint: string }
@@ -193,7 +190,7 @@ export function hintFor(failure: Failure): string {
     case 'NO_SPACE':
       return 'free disk space or add memory on the affected nodes (see holdfast doctor), or delete sessions';
     case 'UPGRADE_REQUIRED':
-      return 'upgrade this installation of holdfast';
+      return 'upgrade the older installation of holdfast';
     case 'NOT_SUPPORTED':
     case 'INTERNAL':
       return '';

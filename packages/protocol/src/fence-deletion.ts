@@ -4,8 +4,8 @@ import type { RequestOf } from './operations/table.ts';
  * Deletes the sessions of a random user, which changes nothing. Neither a token's scope nor a full disk refuses it, so
  * a client sends it to deliver the watermark that fences its abandoned writes.
  *
- * The user's name marks it, and no field does. Clients of earlier releases send only the name, and their nodes recognize
- * only the name. A field would also let an application keep the deletion of any user out of the audit log.
+ * The user's name marks it, and no field does. A field would let an application keep the deletion of any user out of
+ * the audit log.
  * @param nonce 32 random hexadecimal digits
  */
 export function fenceDeletion(nonce: string): RequestOf<'delete-by-user'> {

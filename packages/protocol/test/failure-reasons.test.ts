@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { decodeArray, decodeFailure, encodeArray, encodeFailure, type Failure, reasonOf } from '../src/index.ts';
 
 describe('the reason of a failure', () => {
-  it('follows the fields that earlier releases read, and does not depend on the text', () => {
+  it('follows the other fields, and does not depend on the text', () => {
     const failure: Failure = { code: 'VALIDATION', problem: 'gone', hint: 'again', reason: 'backup-not-open' };
     const sent = encodeFailure(failure);
     assert.deepEqual(decodeArray(sent, 'the failure'), ['VALIDATION', 'gone', 'again', 'backup-not-open']);
@@ -24,15 +24,4 @@ describe('the reason of a failure', () => {
       problem: 'no',
     });
   });
-
-  for (const [reason, ...sent] of [
-    ['backup-not-open', 'VALIDATION', 'this backup is not in progress on this node', ''],
-    ['unknown-member', 'NOT_AUTHORISED', 'peer-1 is not a known member', ''],
-    ['unknown-operation', 'NOT_SUPPORTED', 'operation 40 is not available to clients'],
-    [undefined, 'VALIDATION', 'n4 is not a known member', 'unknown-member'],
-  ] as const) {
-    it(`is ${reason} if an earlier release says "${sent[1]}"`, () => {
-      assert.equal(reasonOf(decodeFailure(encodeArray([...sent]))), reason);
-    });
-  }
 });

@@ -1,5 +1,5 @@
 // Tier: short
-/** Nodes and clients of the first release run beside those of this one, and their logs are read by it. */
+/** The first release's logs and cached replies are read by this one, and no later release has changed these encodings. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import {

@@ -6,7 +6,6 @@ import {
   decodeCommandBody,
   encodeCommandBody,
   operationCodes,
-  refuseLimitPrefix,
   saveCommand,
   storeCommand,
 } from '../src/index.ts';
@@ -30,8 +29,6 @@ describe('the prefix of a per-user limit', () => {
 
   it('is not sent if it is empty', () => {
     assert.deepEqual(writesWith('').map(encodeCommandBody), writesWith(undefined).map(encodeCommandBody));
-    for (const command of writesWith(''))
-      assert.equal(refuseLimitPrefix(operationCodes[command.type], encodeCommandBody(command)), undefined);
   });
 
   it('must be text that the ID starts with', () => {

@@ -3,15 +3,12 @@ import assert from 'node:assert/strict';
 import {
   backoffMs,
   createdInFuture,
-  encodeCommandBody,
   type Failure,
   isPermanent,
   mayBeApplied,
   needsAnotherNode,
   nextStep,
   notExecuted,
-  operationCodes,
-  storeCommand,
 } from '../src/index.ts';
 
 const failureOf = (code: string) => ({ code, problem: '' }) as Failure;
@@ -41,16 +38,6 @@ describe('the retry policy', () => {
       assert.equal([...steps, ...properties.map(({ name }) => name)].join(' '), expected);
     });
   }
-
-  it('stops retrying a write in doubt only if its caller can send it in a supported form', () => {
-    const stepOf = (code: string, limit: object) => {
-      const userLimit = { sessions: 1, whenFull: 'reject', ...limit } as const;
-      const body = encodeCommandBody(storeCommand('a', new Uint8Array(1), { user: 'ann', userLimit }));
-      return nextStep(failureOf(code), { ...fresh, inDoubt: true, operationCode: operationCodes.store, body });
-    };
-    assert.equal(stepOf('NOT_SUPPORTED', { prefix: 'a' }), 'unknown');
-    assert.deepEqual([stepOf('NOT_SUPPORTED', {}), stepOf('NO_SPACE', { prefix: 'a' })], ['retry', 'retry']);
-  });
 
   it('doubles the backoff up to 200 ms', () => {
     assert.deepEqual([0, 1, 4, 5].map(backoffMs), [10, 20, 160, 200]);

@@ -5,7 +5,6 @@ import { metadata as unowned } from '../../../test-kit/src/metadata.ts';
 import {
   AccessRows,
   decodeArray,
-  decodeAuthCode,
   decodeBatch,
   decodeCommandBody,
   decodeErrorFrame,
@@ -69,6 +68,7 @@ const welcome = encodeWelcome({
   nonce: new Uint8Array(32),
   tokenRequired: true,
   authCode: new Uint8Array(32),
+  extensions: { epoch: 1 },
 });
 
 /** Every decoder with bytes it accepts. */
@@ -110,7 +110,6 @@ const decoders: readonly (readonly [string, (bytes: Uint8Array) => unknown, Uint
   ['failure', decodeFailure, encodeArray(['CONFLICT', 'id', 5])],
   ['hello', decodeHello, Uint8Array.of(1, 1, ...encodeArray([1, new Uint8Array(16), 5, null, new Uint8Array(32)]))],
   ['welcome', decodeWelcome, welcome],
-  ['proof', decodeAuthCode, Uint8Array.of(3, 1, ...encodeArray([new Uint8Array(32)]))],
   ['leader frame', decodeLeader, encodeLeader('a:1')],
   ['error frame', decodeErrorFrame, encodeErrorFrame({ code: 'NOT_READY', problem: 'p' })],
   [

@@ -20,8 +20,6 @@ const RETRY_MS = 100;
 const LINGER_MS = 5_000;
 /** The longest wait of `catchUp`, which delays a reply that is already correct. */
 const CATCH_UP_MS = 100;
-/** Before this state machine version, a node may be too old to answer a poll without waiting. */
-const CATCH_UP_VERSION = 8;
 
 type Awaiting = Parameters<Required<ChangeSource>['catchUp']>[1];
 
@@ -112,7 +110,6 @@ export class RemoteChanges implements ChangeSource {
     const upstream = this.#upstreams.of(principal);
     const stream = upstream && this.#streams.get(upstream);
     if (stream === undefined || stream.isBehind) return false;
-    if ((stream.upstream.status?.machineVersion ?? 0) < CATCH_UP_VERSION) return false;
     const result =
       stream.catchingUp.get(awaited) ??
       new Promise<boolean>((resolve) => {

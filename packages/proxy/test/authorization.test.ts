@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { Client } from '@holdfast/client';
-import { localPrincipal } from '@holdfast/frontend';
 import { encodeArray, formatToken, type Packed, type Request } from '@holdfast/protocol';
-import { ProxyService } from '@holdfast/redis';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
 import { TestCluster, type TestProxy, until, useCluster } from './test-cluster.ts';
@@ -211,9 +209,7 @@ describe('a node that gets the requests of a proxy', () => {
     assert.equal(await run(cluster.root, unit(16, 'set key 1')), 'VALIDATION');
     assert.equal(await codeOf(scoped, { type: 'redis-begin-flush', database: 0 }), 'FORBIDDEN');
     assert.equal(await codeOf(cluster.root, { type: 'redis-begin-flush', database: 16 }), 'VALIDATION');
-    const message = { type: 'redis-publish', isSharded: false, channel: bytes('c'), message: bytes('m') } as const;
-    assert.equal(await codeOf(cluster.root, { ...message, database: 16 }), 'VALIDATION');
-    assert.equal(await codeOf(scoped, { ...message, database: 1 }), 'FORBIDDEN');
+    const message = { isSharded: false, channel: bytes('c'), message: bytes('m') } as const;
     const batch = { type: 'redis-publish-batch', publisher: bytes('p'), first: 1 } as const;
     assert.equal(await codeOf(cluster.root, { ...batch, messages: [{ ...message, database: 16 }] }), 'VALIDATION');
     assert.equal(await codeOf(scoped, { ...batch, messages: [{ ...message, database: 1 }] }), 'FORBIDDEN');
@@ -249,20 +245,6 @@ describe('a node that gets the requests of a proxy', () => {
     assert.equal(await run(cluster.root, [2, [['k'.repeat(70_000), 1, 0]], [call(0, 'get a')]]), 'TOO_LARGE');
   });
 
-  it('takes no write until the cluster has finished its upgrade', async () => {
-    const { context: server } = (await cluster.addProxy()).proxy.listener;
-    const commandAt = (version: number): unknown => {
-      const requests = { resources: server.backend.requests.resources, state: { committed: () => ({ version }) } };
-      const service = new ProxyService(
-        { ...server, backend: { ...server.backend, requests: requests as never } },
-        {} as never,
-      );
-      return service.commandOf(localPrincipal(''), { type: 'redis-expire', id: 'a', ttlMs: 1 });
-    };
-    assert.throws(() => commandAt(5), { code: 'NOT_READY' });
-    assert.equal((commandAt(6) as { type: string }).type, 'refresh');
-  });
-
   it('calls only a few commands, each with its own rights', async () => {
     const callOf = (line: string) => ({ type: 'redis-call', version: 2, args: line.split(' ').map(bytes) }) as const;
     assert.equal(await codeOf(cluster.root, callOf('client list')), 'VALIDATION');
@@ -275,16 +257,21 @@ describe('a node that gets the requests of a proxy', () => {
       scoped.execute<'redis-changes'>({ type: 'redis-changes', from, waitMs: 0, removesExpired: false });
     const { next } = await changesFrom(null);
     const changes = ['other', 'own:2'].map((name) => ({ kind: 'named', name: bytes(name), count: 1 }) as const);
-    const { stream } = await scoped.execute<'redis-subscribe'>({ type: 'redis-subscribe', stream: null, changes });
+    const { stream } = await scoped.execute<'redis-stream-update'>({
+      type: 'redis-stream-update',
+      stream: null,
+      waitsForPeers: true,
+      changes,
+    });
     const direct = cluster.direct({ db: 1 });
     for (const name of ['other', 'own:2']) await Promise.all([direct.set(name, 1), direct.publish(name, name)]);
     assert.deepEqual(
       (await changesFrom(next)).changes.map(({ id }) => id),
       ['\u00101:own:2'],
     );
-    const receive = { type: 'redis-receive', stream: stream ?? 0, waitMs: 0 } as const;
-    assert.equal((await reader.execute<'redis-receive'>(receive)).first, null);
-    const { messages } = await scoped.execute<'redis-receive'>(receive);
+    const receive = { type: 'redis-stream-read', stream: stream ?? 0, waitMs: 0, from: null } as const;
+    assert.equal((await reader.execute<'redis-stream-read'>(receive)).number, null);
+    const { messages } = await scoped.execute<'redis-stream-read'>(receive);
     assert.deepEqual(
       messages.map(({ channel }) => Buffer.from(channel).toString()),
       ['own:2'],
@@ -314,7 +301,12 @@ describe('a node that gets the requests of a proxy', () => {
     const changes = (['named', 'shard', 'patterns'] as const).flatMap((kind) =>
       names[kind].map((name) => ({ kind, name: bytes(name), count: 1 })),
     );
-    const { stream } = await scoped.execute<'redis-subscribe'>({ type: 'redis-subscribe', stream: null, changes });
+    const { stream } = await scoped.execute<'redis-stream-update'>({
+      type: 'redis-stream-update',
+      stream: null,
+      waitsForPeers: true,
+      changes,
+    });
     const [own, other] = [cluster.direct({ db: 1 }), cluster.direct()];
     // The node produces keyspace notifications only while one of its own clients wants them.
     await cluster.direct().psubscribe('__key*@1__:none');
@@ -325,8 +317,8 @@ describe('a node that gets the requests of a proxy', () => {
       assert.equal(await other.call(verb, 'own:3', 'hidden'), 0);
       await own.call(verb, 'own:3', 'visible');
     }
-    const receive = { type: 'redis-receive', stream: stream ?? 0, waitMs: 0 } as const;
-    const { messages } = await scoped.execute<'redis-receive'>(receive);
+    const receive = { type: 'redis-stream-read', stream: stream ?? 0, waitMs: 0, from: null } as const;
+    const { messages } = await scoped.execute<'redis-stream-read'>(receive);
     assert.deepEqual(
       messages.map(({ kind, message }) => `${kind} ${Buffer.from(message ?? [])}`),
       ['named visible', 'patterns visible', 'shard visible'],

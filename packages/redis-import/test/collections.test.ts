@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { RequestError, type RequestOf } from '@holdfast/protocol';
+import type { RequestOf } from '@holdfast/protocol';
 import { addToCollections, numbered, readCollections } from '../../../test-kit/src/sample-collections.ts';
 import { Fixture, saying } from './fixture.ts';
 
@@ -79,21 +79,6 @@ describe('import: collections', () => {
     assert.notEqual((await t.target.hscan('hash', 0))[0], '0');
     assert.notEqual((await t.target.sscan('set', 0))[0], '0');
     assert.equal((await t.run()).outcomes.unchanged, 4);
-  });
-
-  it('copies only hashes and sets before the cluster upgrade, and the rest after it', async () => {
-    const beforeUpgrade = t.intercept(async (request) => {
-      if (request.type === 'load-members') throw new RequestError({ code: 'NOT_SUPPORTED', problem: 'version 2' });
-      return request;
-    });
-    for (const count of [1, 500, 501]) {
-      await addToCollections(t.source, '', numbered('m', count));
-      const { skipped } = await t.run(beforeUpgrade);
-      assert.deepEqual(skipped.flatMap(({ keys }) => keys).sort(), ['list', 'zset']);
-      assert.deepEqual([await t.target.hlen('hash'), await t.target.scard('set')], [count, count]);
-    }
-    const { created, unchanged } = (await t.run()).outcomes;
-    assert.deepEqual([created, unchanged], [2, 2]);
   });
 
   it('has its malformed steps refused with nothing written', async () => {

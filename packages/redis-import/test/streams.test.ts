@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { invalid, RequestError } from '@holdfast/protocol';
 import type { Redis } from 'ioredis';
 import { addToStream, numbered, readStream } from '../../../test-kit/src/sample-collections.ts';
 import { Fixture, from, saying, until } from './fixture.ts';
@@ -80,11 +79,6 @@ describe('the migration of streams', function () {
         await send(t.source, `ACL SETUSER some reset on >pw ~* +@all -${denied}`);
         assert.match(await reasons(from(t.server, '', 'some:pw@127.0.0.1')), /^stream, which needs/);
       }
-      const malformed = invalid('the load-members command is malformed: kind is not one of hash, set', '');
-      for (const error of [new RequestError({ code: 'NOT_SUPPORTED', problem: 'version 6' }), malformed]) {
-        const old = t.intercept(async (request) => (request.type === 'load-members' ? Promise.reject(error) : request));
-        assert.match(await reasons(old), /until the cluster upgrade/);
-      }
       await send(t.source, `XGROUP CREATE s ${'g'.repeat(1_025)} 0`);
       assert.match(await reasons(), /size limit/);
       assert.deepEqual(await t.target.keys('*'), ['k']);
@@ -121,7 +115,8 @@ describe('the migration of streams', function () {
       let pages = 0;
       await t.export(
         t.intercept(async (request) => {
-          if (request.type !== 'read-members' || request.entriesOnly === undefined) return request;
+          if (request.type !== 'read-members') return request;
+          assert.equal(request.entriesOnly, false, 'a node of 0.11.0 reads no stream without the field');
           if (request.offset === 0 || pages++ > 0) return request;
           await addToStream(t.target, 'large', awkward, 'more');
           // Rows are repeated if new ones sort before the offset.
@@ -129,14 +124,6 @@ describe('the migration of streams', function () {
         }),
       );
       await assertEqual('large');
-    });
-
-    it('fails for a client from before streams, which would otherwise delete the stream in Redis', async () => {
-      await send(t.target, 'XADD s 1 f v');
-      const old = t.intercept(async (request) =>
-        request.type === 'read-members' ? { ...request, entriesOnly: undefined } : request,
-      );
-      await assert.rejects(t.export(old), saying(/is a stream.*0\.7\.0/));
     });
 
     it("changes Redis's own streams only with replaceStreams", async () => {

@@ -14,7 +14,7 @@ import { identityId, readSignedIdentity, signedBytes } from './signed-identity.t
 
 const ecdsaWithSha256 = encode(tags.sequence, encode(tags.objectId, Buffer.from('2a8648ce3d040302', 'hex')));
 const emptyName = encode(tags.sequence);
-/** Valid from 1970 to 9999, because other implementations and earlier releases check these dates against their clocks. */
+/** Valid from 1970 to 9999, because other implementations check these dates against their clocks. */
 const unlimitedValidity = encode(
   tags.sequence,
   encode(tags.utcTime, Buffer.from('700101000000Z')),

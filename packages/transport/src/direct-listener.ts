@@ -12,8 +12,8 @@ import { clearTimeout, monotonicMs, setImmediate, setTimeout } from './timers.ts
 /** The first byte of TLS. libp2p begins with 19, the length of a protocol name. */
 const TLS_HANDSHAKE = 0x16;
 /**
- * The TLS alert `internal_error`, which tells a client that the node refuses more connections. If the socket closed
- * without an alert, an older client would assume that the node supports only libp2p, and reconnect with libp2p.
+ * The TLS alert `internal_error`, which tells a client that the node refuses more connections. A socket that just closed
+ * would not say why.
  */
 const refusalAlert = Buffer.from([0x15, 3, 3, 0, 2, 2, 80]);
 const REFUSAL_TIMEOUT_MS = 500;

@@ -4,14 +4,13 @@ import type { StressTests } from '../stress-test.ts';
 
 export const clockTests: StressTests = {
   clocks: {
-    does: 'Gives one and three nodes wrong clocks or uptimes, sets them back, and corrects them while the nodes run or are stopped. With DIR, a built clone of 0.4.0 or of the previous release, it runs the cases of that release instead. --only PATTERN selects cases by name.',
+    does: 'Gives one and three nodes wrong clocks or uptimes, sets them back, and corrects them while the nodes run or are stopped, also across an upgrade from 0.4.0, which it builds. With DIR, a built clone of the previous release, it runs the cases of that release instead. --only PATTERN selects cases by name.',
     passesIf:
       'no session or token is lost, absolute times are right within a minute, real downtime still counts, a restore undoes a start with clocks that were ahead, and clients of the previous release keep working',
     minutes: 14,
     smoke: '--only 3603,.-3597.*restart',
     program: 'e2e/src/clocks/main.ts',
-    // 0.4.0 is the last release that does not record when clocks step back.
-    releaseCommits: [previousCommit, '7cd00dff46b3452b88f54f44a5a8cd402df4fc0e'],
+    releaseCommits: [previousCommit],
   },
   expiries: {
     does: 'Expires 10,000 sessions within a second under load and watchers, also during a failover. Times events behind a proxy, and renews expired logins of Spring, which it installs. With --previous DIR, compares the cost of steady expiry with that release. Options: --only, --sessions, --keys.',

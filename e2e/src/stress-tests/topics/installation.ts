@@ -50,11 +50,19 @@ export const installationTests: StressTests = {
     program: 'e2e/src/compose/main.ts',
     requires: 'LAB',
   },
-  upgrade: {
-    does: 'Upgrades from 0.11.0, built in DIR, at versions 10 to 3: holds, catches up, rolls back and switches, under load; also with login records and proxies of both releases, which needs systemd-socket-activate.',
+  'old-programs': {
+    does: 'Builds every release, and lets its nodes, proxies, commands and clients meet this one. The previous release holds its cluster at version 9. Option: --releases.',
     passesIf:
-      'no acknowledged native or Redis write is lost, the replicas agree after every restart, the session stores of both releases share sessions and keep their limits, and new operations are refused until the switch',
-    minutes: 15,
+      'each meeting ends in a refusal that names the step, a refused node leaves its directory unchanged, and a full stop upgrades the cluster',
+    minutes: 10,
+    smoke: '--releases 0.1.0,0.10.0,0.11.0',
+    program: 'e2e/src/upgrade/old-programs.ts',
+  },
+  upgrade: {
+    does: 'Upgrades from 0.11.0, built in DIR, under load: holds, catches up, rolls back and switches (held); also with login records and proxies of both releases, which needs systemd-socket-activate (proxies); and forms a cluster of both releases (bootstrap). A second argument selects among these parts.',
+    passesIf:
+      'no acknowledged native or Redis write is lost, the replicas agree after every restart, no request fails in the session stores of either release, which share sessions and keep their limits, and a rollback is refused only after the switch',
+    minutes: 6,
     program: 'e2e/src/upgrade/main.ts',
     requires: 'DIR',
     releaseCommits: [previousCommit],

@@ -49,7 +49,7 @@ export const loadTests: StressTests = {
     load: async () => (await import('../../tombstones/prove-tombstones.ts')).proveTombstones,
   },
   'tombstone-limit': {
-    does: 'Sets and deletes keys of 2 kB on a volume of 200 MiB, ten times as many as would fill it with tombstones. Needs root. Options: --keys, --nodes; --memory SIZE uses the memory backend with that budget instead, and --previous DIR first lets a built clone of 0.7.0 fill the volume.',
+    does: 'Sets and deletes keys of 2 kB on a volume of 200 MiB, ten times as many as would fill it with tombstones. Needs root. Options: --keys, --nodes; --memory SIZE uses the memory backend with that budget instead.',
     passesIf:
       'no login fails; the newest backup merges and undoes no logout, and the oldest is declined with the reason',
     minutes: 5,
@@ -57,9 +57,9 @@ export const loadTests: StressTests = {
     program: 'e2e/src/tombstones/small-volume.ts',
   },
   'temporary-data': {
-    does: 'Restores a backup and transfers snapshots on small volumes that hold tombstones. Needs root. Name restore, transfer, limit or upgrade to run one case. The last needs --previous DIR, a built clone of 0.8.0.',
+    does: 'Restores a backup and transfers snapshots on small volumes that hold tombstones. Needs root. Name restore, transfer or limit to run one case.',
     passesIf:
-      'no restore, transfer or upgrade drops a tombstone; a follower near the limit catches up; doctor names one that cannot',
+      'no restore or transfer drops a tombstone; a follower near the limit catches up; doctor names one that cannot',
     minutes: 8,
     smoke: 'restore',
     program: 'e2e/src/tombstones/temporary-data.ts',
@@ -113,9 +113,9 @@ export const loadTests: StressTests = {
     load: async () => (await import('../../costs/login-records.ts')).proveCheckCost,
   },
   'large-user': {
-    does: "Lists and deletes the SIZE login records of one user, among 6.5 times as many keys, while another user's login is checked on the same connection. Compares that with 0.10.0, which it builds. Then logs the user in under a limit.",
+    does: "Lists and deletes the SIZE login records of one user, among 6.5 times as many keys, while another user's login is checked on the same connection. Then logs the user in under a limit.",
     passesIf:
-      'behind a command on another application or on one device, the checks wait less than a tenth as long as on 0.10.0; a deletion misses no renamed record; and the limit keeps the devices in use',
+      'behind a command on another application or on one device, the checks wait less than a tenth as long as behind a list of all records; a deletion misses no renamed record; and the limit keeps the devices in use',
     minutes: 4,
     smoke: '5000',
     size: 100_000,

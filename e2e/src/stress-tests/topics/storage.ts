@@ -34,11 +34,11 @@ export const storageTests: StressTests = {
     load: async () => (await import('../snapshot.ts')).proveSnapshot,
   },
   history: {
-    does: 'Restarts and then replaces three encrypted nodes in turn while users log out, each with a snapshot, and erases their history (rolling). Upgrades from 0.10.0 and rolls back across a gap (upgrade). Option: --only.',
-    passesIf:
-      'no ended session is lost or listed twice, an erased one is not copied back, and both releases report a gap that no node can fill',
+    does: 'Restarts and then replaces three encrypted nodes in turn while users log out, each with a snapshot, and erases their history.',
+    passesIf: 'no ended session is lost or listed twice, and an erased one is not copied back',
     minutes: 2,
-    smoke: '--only rolling',
+    // It has only one size.
+    smoke: '--all',
     program: 'e2e/src/history/main.ts',
   },
   backup: {
@@ -73,7 +73,7 @@ export const storageTests: StressTests = {
     load: async () => (await import('../secrecy.ts')).proveSecrecy,
   },
   'large-data': {
-    does: 'Replicates, backs up, recovers and imports the largest keys and values; with CLONE, for a client of 0.1.0.',
+    does: 'Replicates, backs up, recovers and imports the largest keys and values.',
     passesIf: 'every value is read back whole; large writes cause no election',
     minutes: 2,
     smoke: '',

@@ -309,7 +309,7 @@ export class Connector {
     identity.createdMs ??= welcome.logTimeMs;
     const { time, environment } = this.#options;
     time.onWelcome(welcome.logTimeMs, environment.clock.monotonicMs() - connection.openedAtMs);
-    time.wallOffsetMs = Number(welcome.extensions?.wallOffsetMs ?? 0);
+    time.wallOffsetMs = Number(welcome.extensions.wallOffsetMs ?? 0);
     this.#clusterId ??= welcome.clusterId;
     this.#connection = connection;
     this.#address = address;

@@ -38,8 +38,6 @@ export class EpochFence {
   }
 }
 
-/** The node's recovery epoch; 0 for earlier releases, which report none. */
 function epochOf({ welcome }: Connection): number {
-  const epoch = welcome.extensions?.epoch;
-  return typeof epoch === 'number' ? epoch : 0;
+  return Number(welcome.extensions.epoch ?? 0);
 }

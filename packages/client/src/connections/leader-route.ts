@@ -46,7 +46,7 @@ export class LeaderRoute {
       this.drop();
       this.#address = connection.leader;
     } else if (connection === main) {
-      this.#servesReads = connection.welcome.extensions?.leaseReads === true;
+      this.#servesReads = connection.welcome.extensions.leaseReads === true;
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
       // If the old leader has not itself reported that it lost leadership, it may be frozen, so treat it as failed.

@@ -94,10 +94,7 @@ export class Liveness {
     if (passesQuorum(request)) this.#served(request.sentAtMs);
   }
 
-  /**
-   * Returns whether the probe succeeded. An OVERLOADED reply is a failure, but still shows that the node is alive. If
-   * the node is too old to know the probe's operation, its refusal counts as success.
-   */
+  /** Returns whether the probe succeeded. An OVERLOADED reply is a failure, but still shows that the node is alive. */
   onProbeReply(sentAtMs: number, failure: Failure | undefined): boolean {
     this.probeMs = this.heardAtMs - sentAtMs;
     if (failure !== undefined && unavailable.has(failure.code)) return false;

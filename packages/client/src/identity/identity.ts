@@ -162,10 +162,7 @@ export class ClientIdentity implements Identity {
     return sequence >= this.#lowest && sequence < this.#next;
   }
 
-  /**
-   * Whether another write fits into the window and the cluster's response cache. Clusters before state machine version
-   * 4 refuse writes once that cache is full.
-   */
+  /** Whether another write fits into the window and the cluster's response cache. */
   #hasCapacity(cachedBytes: number): boolean {
     if (this.#next - this.#lowest >= limits.clientWindow) return false;
     return this.#cachedBytesSum + cachedBytes < limits.clientKeptBytesMax;

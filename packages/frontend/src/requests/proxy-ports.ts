@@ -64,7 +64,7 @@ export interface ProxiedWrite {
 export interface ProxyHandler {
   /**
    * The command to propose in place of a write.
-   * @throws {RequestError} VALIDATION, FORBIDDEN; NOT_READY until the state machine version supports proxies
+   * @throws {RequestError} VALIDATION, FORBIDDEN
    */
   commandOf(principal: Principal, write: ProxyWrite): ProxiedCommand | Promise<ProxiedCommand>;
   /** Starts a write, queuing it first if needed to throttle slow and large writes, or refuses it through `handBack`. */

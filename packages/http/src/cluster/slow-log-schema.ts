@@ -29,5 +29,5 @@ const entry = object({
 export const slowLog = object({
   entries: is(listOf(entry), 'Newest first; `limit` applies to each reason'),
   total: is(integer, 'Number of matching entries'),
-  missing: is(listOf(text), 'Members that are down, or too old to have a slow log'),
+  missing: is(listOf(text), 'Members that are down'),
 } satisfies Record<keyof SlowLogPage, Schema>);

@@ -4,7 +4,7 @@ import { invalid } from '@holdfast/protocol';
 
 /**
  * The URL must announce the header with this parameter. Otherwise a request would silently lose its filter or session
- * ID at a reverse proxy that drops the header, or at an older node, which ignores it.
+ * ID at a reverse proxy that drops the header.
  */
 const IN_HEADER = 'queryInHeader';
 

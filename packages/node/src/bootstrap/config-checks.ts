@@ -1,5 +1,7 @@
 /** Configuration errors that waiting cannot fix. They abort the start at once. */
 import { invalid } from '@holdfast/protocol';
+import { SERVED_VERSION } from '@holdfast/sessions';
+import { outdatedPeer } from '../membership/outdated-peers.ts';
 import type { PollResult } from './poll-nodes.ts';
 import type { Candidate } from './rules.ts';
 
@@ -39,6 +41,7 @@ export function refuseConflicts(self: Candidate, found: readonly PollResult[]): 
     nodes.set(name, peerId);
     if (polled === 'self') continue;
     if ('clusterId' in polled) clusters.set(polled.clusterId, endpoint);
+    else if (polled.machineVersion < SERVED_VERSION) throw outdatedPeer(endpoint);
     // If two nodes share a name or an address, only the one with the higher peer ID fails to start.
     else if (polled.peerId < self.peerId) refuseDuplicate(self, polled, endpoint);
   }

@@ -33,7 +33,7 @@ interface Joiner {
   /** The ID that it had before it lost its data. */
   readonly formerNodeId?: NodeId | undefined;
   /** The newest state machine version that it supports. */
-  readonly machineVersion?: number | undefined;
+  readonly machineVersion: number;
 }
 
 /** The same peer ID and nonce get the same node ID, however often they are sent. */
@@ -59,6 +59,15 @@ export interface JoinHello {
   readonly hasToken: boolean;
   /** Asks the member to use its next root secret, during a rotation. */
   readonly useNextSecret?: boolean | undefined;
+}
+
+export interface JoinChallenge {
+  readonly clusterId: string;
+  readonly challenge: Uint8Array;
+  readonly tokenRequired: boolean;
+  readonly authCode: Uint8Array | null;
+  /** The member's release. Those before 0.12.0 send none. */
+  readonly release?: string | undefined;
 }
 
 /**
@@ -96,7 +105,7 @@ function withJoiner<T extends object>(head: { [K in keyof T]: Part<T[K]> }): Par
     name: shortText,
     address: shortText,
     formerNodeId: added(integer),
-    machineVersion: added(integer),
+    machineVersion: integer,
   };
   return members<Joiner>({ ...head, ...own }) as Part<T & Joiner>;
 }
@@ -129,7 +138,15 @@ export const joinHandshake = {
   response: message(
     'the join response',
     FRAME_BYTES_MAX,
-    ok(members({ clusterId: text, challenge, tokenRequired: boolean, authCode: bytesOrNull })),
+    ok(
+      members<JoinChallenge>({
+        clusterId: text,
+        challenge,
+        tokenRequired: boolean,
+        authCode: bytesOrNull,
+        release: added(shortText),
+      }),
+    ),
   ),
   timeoutMs: 5_000,
 };

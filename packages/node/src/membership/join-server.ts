@@ -13,6 +13,7 @@ import type { Clock } from '@holdfast/replica';
 import type { Host, Remote } from '@holdfast/transport';
 import { RpcServer } from '../rpc/server.ts';
 import type { RpcStream } from '../rpc/stream.ts';
+import { VERSION } from '../version.ts';
 import {
   CHALLENGE_BYTES,
   type JoinHello,
@@ -75,7 +76,13 @@ export function joinServer(options: JoinServerOptions): RpcServer<JoinHello> {
       ? computeAuthCode(token, ...joinAuthParts('member', peers, clusterId, challenges))
       : null;
     const { member: challenge } = challenges;
-    stream.send(joinHandshake.response, { clusterId, challenge, tokenRequired, authCode: ownAuthCode });
+    stream.send(joinHandshake.response, {
+      clusterId,
+      challenge,
+      tokenRequired,
+      authCode: ownAuthCode,
+      release: VERSION,
+    });
     const { authCode: given, ...joiner } = await stream.receive(joinAdmission.request, joinProtocol.requestTimeoutMs);
     const credentials: Credential[] = [];
     if (tokenRequired) {

@@ -1,7 +1,7 @@
 import { invalid, RequestError } from '@holdfast/protocol';
 import { NONE, type NodeId, type RawNode } from '@holdfast/raft';
 import { type Clock, type Membership, removedFromCluster, type SystemCommands } from '@holdfast/replica';
-import type { SessionMachine } from '@holdfast/sessions';
+import { SERVED_VERSION, type SessionMachine } from '@holdfast/sessions';
 import { KeyInUseError } from '../rpc/envelope.ts';
 import type { PeerQueries } from '../rpc/peer-query.ts';
 import { isUnknownCaller } from '../rpc/server.ts';
@@ -9,6 +9,7 @@ import { isLearner, isVoter } from '../status/cluster-view.ts';
 import type { JoinReply, JoinRequest } from './join-protocol.ts';
 import { memberFields } from './known-members.ts';
 import type { Member, MemberDirectory } from './member-directory.ts';
+import { outdatedJoiner } from './outdated-peers.ts';
 
 const TIMEOUT_MS = 5_000;
 /**
@@ -89,11 +90,8 @@ export class MemberAdmission {
    * Refuses a joiner that does not support the cluster's state machine version: it would fail at its first snapshot,
    * and remain in the configuration as a learner.
    */
-  #refuseOutdated({ machineVersion = 0 }: JoinRequest): void {
-    const { version } = this.#ports.machine();
-    if (machineVersion >= version) return;
-    const problem = `this node cannot join a cluster at state machine version ${version}: start it with a newer release`;
-    throw new RequestError({ code: 'UPGRADE_REQUIRED', problem });
+  #refuseOutdated({ machineVersion }: JoinRequest): void {
+    if (machineVersion < Math.max(SERVED_VERSION, this.#ports.machine().version)) throw outdatedJoiner();
   }
 
   /**

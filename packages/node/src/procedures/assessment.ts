@@ -101,10 +101,9 @@ function warningsOf(staying: readonly SurveyedNode[], alreadyFails: boolean): st
     : staying.filter(lacksMemory).map(({ name }) => `${name} is low on memory, and may get more clients`);
   const unasked = staying
     .filter(({ reporter }) => reporter === undefined)
-    .map(({ name, address, isDirect }) =>
-      isDirect
-        ? `could not check that ${name} is in service and has memory to spare, because it runs a release before 0.8.0`
-        : `cannot ask ${name} at ${address}, so it may be out of service, or a simultaneous drain of it may have gone unnoticed`,
+    .map(
+      ({ name, address }) =>
+        `cannot ask ${name} at ${address}, so it may be out of service, or a simultaneous drain of it may have gone unnoticed`,
     );
   const links = pairsOf(staying)
     .filter((pair) => areLinked(...pair) === undefined)

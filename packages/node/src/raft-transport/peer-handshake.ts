@@ -1,10 +1,10 @@
 /** The first frame in each direction of a Raft channel: the dialer's identity and cluster, then a welcome or refusal. */
 
-import { legacyLimits, limits, RequestError } from '@holdfast/protocol';
+import { limits, RequestError } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { PeerClaim } from '@holdfast/replica';
 import type { Method, Protocol } from '../rpc/protocol.ts';
-import { choice, integer, members, message, text, textOrNull, variants, versioned } from '../rpc/schema.ts';
+import { added, choice, integer, members, message, text, textOrNull, variants, versioned } from '../rpc/schema.ts';
 
 const FRAME_BYTES_MAX = 2_048;
 
@@ -26,6 +26,8 @@ export interface PeerHello extends PeerClaim {
   readonly configurationIndex: number;
   /** The dialer's advertised address; null if unknown. */
   readonly address: string | null;
+  /** The dialer's release. Those before 0.12.0 send none. */
+  readonly release?: string | undefined;
 }
 
 /** The acceptor's own state, sent when it accepts the channel. */
@@ -68,6 +70,7 @@ const hello = members<PeerHello>({
   epoch: integer,
   ...claim,
   address: textOrNull,
+  release: added(text),
 });
 const response = variants<PeerWelcome | PeerRefusal, string>(
   { welcome: members<PeerWelcome>(claim), refused: choice(...refusals) },
@@ -96,8 +99,11 @@ export function laneProtocol(lane: LaneName): Protocol<PeerHello> {
   };
 }
 
+/** A frame with several messages has at most this size. */
+export const BATCH_BYTES_MAX = 4 * 1_048_576;
+
 /** The frame limit after the handshake. Only the append lane carries large entries. */
 export const laneFrameBytesMax: Readonly<Record<LaneName, number>> = {
-  control: legacyLimits.frameBytesMax,
+  control: BATCH_BYTES_MAX,
   append: limits.frameBytesMax,
 };

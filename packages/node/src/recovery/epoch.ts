@@ -11,7 +11,7 @@ interface ClusterEpoch {
 
 /**
  * The cluster ID plus its recovery epoch, for peer queries and gossip. Nodes of another epoch thus appear to belong to
- * another cluster, so that even old releases reject them.
+ * another cluster.
  */
 export function qualifiedClusterId({ clusterId, epoch = 0 }: ClusterEpoch): string {
   return epoch === 0 ? clusterId : `${clusterId}@${epoch}`;

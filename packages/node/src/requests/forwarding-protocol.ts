@@ -19,18 +19,7 @@ import {
   type WriteSender,
 } from '@holdfast/protocol';
 import type { Endpoint } from '../rpc/protocol.ts';
-import {
-  boolean,
-  bytes,
-  bytesOrNull,
-  integer,
-  members,
-  message,
-  nested,
-  orNull,
-  text,
-  textOrNull,
-} from '../rpc/schema.ts';
+import { bytes, bytesOrNull, integer, members, message, nested, orNull, text, textOrNull } from '../rpc/schema.ts';
 
 export const forwardingProtocol: Endpoint = {
   id: '/holdfast/forward/1',
@@ -86,7 +75,6 @@ const replyFrame = message(
     operation: textOrNull,
     body: bytes,
     output: parts.trailing(bytesOrNull),
-    isScoped: parts.trailing(orNull(boolean)),
   }),
 );
 
@@ -140,18 +128,11 @@ export function encodeReply(number: number, operation: Operation, response: obje
   // `output` holds the replies to Redis commands. `encodeResponse` may omit a long one, so it is sent separately.
   const output = 'output' in response && response.output instanceof Uint8Array ? response.output : null;
   const body = encodeResponse(operation, response as Answers[Operation]);
-  // A node of 0.6.0 discards the reply to a query with a scope unless `isScoped` is set.
-  return replyFrame.encode({ number, operation, body, output, isScoped: true });
+  return replyFrame.encode({ number, operation, body, output });
 }
 
 export function encodeRefusal(number: number, failure: Failure): Uint8Array {
-  return replyFrame.encode({
-    number,
-    operation: null,
-    body: encodeFailure(failure),
-    output: undefined,
-    isScoped: undefined,
-  });
+  return replyFrame.encode({ number, operation: null, body: encodeFailure(failure), output: undefined });
 }
 
 /** @throws for a malformed frame */

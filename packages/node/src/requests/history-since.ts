@@ -60,7 +60,7 @@ export class HistorySince {
     const responses = await Promise.allSettled(
       peers.map(({ member }) => queries.query(member.nodeId, { kind: 'history-scan', json })),
     );
-    // A member that is unreachable, or whose release lacks this query, cannot extend the complete period.
+    // A member that is unreachable cannot extend the complete period.
     return responses.flatMap((response) => (response.status === 'fulfilled' ? JSON.parse(response.value.json) : []));
   }
 }

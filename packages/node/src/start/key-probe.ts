@@ -36,7 +36,7 @@ export class KeyProbe {
         isMatch(stream, this.#processId),
       ));
     } catch (error) {
-      // A responder with our key but without this protocol must be another process, of an earlier release.
+      // A responder with our key but without this protocol must be another process.
       return isUnsupported(error);
     } finally {
       await prober.close();

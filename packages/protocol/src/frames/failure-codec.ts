@@ -36,8 +36,7 @@ const failureFields: { readonly [C in FailureCode]: Readonly<Record<string, Fiel
 };
 
 export function encodeFailure(failure: Failure): Uint8Array {
-  // Older clients do not know QUOTA_EXCEEDED. They would report it as INTERNAL, which suggests that the write may have
-  // been applied. So send VALIDATION, and append the real code as an extra value that only newer clients read.
+  // Cached replies store QUOTA_EXCEEDED in this form, which therefore cannot change.
   if (failure.code === 'QUOTA_EXCEEDED')
     return encodeArray(['VALIDATION', failure.problem.toWellFormed(), hintFor(failure), failure.code]);
   const values: Packed[] = [failure.code];
@@ -72,8 +71,7 @@ export function decodeFailure(body: Uint8Array): Failure {
   if (code === 'OVERLOADED' && values[read.length] === true) read.push(['isShed', true]);
   const reason = failureReasons.find((known) => known === values[read.length]);
   if (reason !== undefined) read.push(['reason', reason]);
-  const failure = Object.fromEntries(read) as unknown as Failure;
-  return failure.code === 'OVERLOADED' && isShed(failure) ? { ...failure, isShed: true } : failure;
+  return Object.fromEntries(read) as unknown as Failure;
 }
 
 function isFailureCode(code: string): code is FailureCode {

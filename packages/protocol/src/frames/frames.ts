@@ -15,7 +15,6 @@ import type { WireReply, WireRequest } from './wire.ts';
 export const frameKinds = {
   hello: 1,
   welcome: 2,
-  proof: 3,
   requests: 4,
   replies: 5,
   error: 6,

@@ -29,11 +29,11 @@ export interface WireRequest {
   /** A write's sequence number; 0 for queries. */
   readonly sequence: number;
   readonly lowestUnanswered: number;
-  /** A write that is read after this time, on the node's clock, waits for `confirm`. Only for a node that sent `clockMs`. */
+  /** A write that is read after this time, on the node's clock, waits for `confirm`. Only a proxy may set it. */
   readonly arriveByMs?: number | undefined;
-  /** No other copy of this write was sent, so a policy may skip it. Only for a node that sent `firstAttempts`. */
+  /** No other copy of this write was sent, so a policy may skip it. Only a proxy may set it. */
   readonly isFirstAttempt?: boolean | undefined;
-  /** Why the client sends this write. Only for a node that sent `reasons`. */
+  /** Why the client sends this write. */
   readonly reason?: string | undefined;
   readonly body: Uint8Array;
 }
@@ -53,10 +53,10 @@ export interface Hello {
   readonly nonce: Uint8Array;
 }
 
-/** Optional named fields of the extended (SCRAM) handshake. A receiver ignores the names that it does not know. */
+/** Optional named fields of the handshake. A receiver ignores the names that it does not know. */
 export type Extensions = Readonly<Record<string, string | number | boolean>>;
 
-/** The node's reply to a hello that offers the extended handshake. */
+/** The node's reply to a hello. */
 export interface Challenge {
   readonly clusterId: string;
   readonly nonce: Uint8Array;
@@ -80,12 +80,11 @@ export interface Welcome {
   readonly leader: string | null;
   readonly members: readonly { readonly name: string; readonly address: string; readonly peerId: string }[];
   readonly nonce: Uint8Array;
-  /** The client must send an auth code before any request is served. */
+  /** Always false. It keeps its place in the frame. */
   readonly tokenRequired: boolean;
   /** An HMAC over both nonces, showing that the node knows the token; null without a token. */
   readonly authCode: Uint8Array | null;
-  /** Only in the extended handshake: earlier clients refuse the field. */
-  readonly extensions?: Extensions;
+  readonly extensions: Extensions;
 }
 
 /** The header of a log entry's batch of commands. The proposing node uses it to find the requests that await this entry. */

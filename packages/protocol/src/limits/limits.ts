@@ -15,10 +15,7 @@ export const limits = {
   /** The members of one Redis hash, set, list or sorted set, or a stream's entries and consumer group records. */
   collectionMembersMax: 10_000_000,
   collectionBytesMax: 1_024 * 1_048_576,
-  /**
-   * The data that `take` (like GETDEL) may return. The reply is cached for retries, and must fit older clients' smaller
-   * frames.
-   */
+  /** The data that `take` (like GETDEL) may return. The reply is cached for retries. */
   takeBytesMax: 3 * 1_048_576,
   /** The nesting depth of maps and arrays that the decoder accepts. */
   valueDepthMax: 128,

@@ -69,7 +69,7 @@ export class SourceCollection {
     return hash.digest();
   }
 
-  /** A hash or set of up to 1 MiB as one value, which every cluster version accepts. Sorted, for a stable digest. */
+  /** A hash or set of up to 1 MiB as one value. It is sorted, because the markers of imported keys hold its digest. */
   toValue(): Uint8Array | undefined {
     if (this.kind === 'list' || this.kind === 'zset' || this.sizeBytes + this.size > legacyLimits.valueBytesMax)
       return undefined;

@@ -49,7 +49,7 @@ export interface BackupBegun extends BackupCursor {
   readonly shardsDigest: number;
   /** The node encrypts its data at rest, so the backup must be encrypted too. */
   readonly isSealed: boolean;
-  /** Wall clock time minus log time. Omitted when 0, because older clients reject a response with this field. */
+  /** Wall clock time minus log time. Omitted when 0. */
   readonly wallOffsetMs?: number | undefined;
 }
 

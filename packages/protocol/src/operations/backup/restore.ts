@@ -185,14 +185,13 @@ export interface BackupPosition {
 export interface RestoreStatusQuery {
   readonly type: 'restore-status';
   readonly restoreId: string;
-  /** Asks for `isInDoubt`. Nodes before 0.4.0 refuse it with VALIDATION. */
+  /** Asks for `isInDoubt`. */
   readonly backup?: BackupPosition;
-  /** Asks for `salvageRevision`, and requires `backup`. Nodes before 0.6.0 refuse it with VALIDATION. */
+  /** Asks for `salvageRevision`, and requires `backup`. */
   readonly withSalvage?: boolean;
   /**
    * When the backup was taken, by the wall clock. If it is given, the response has `cutoffMs` when the cluster has dropped
-   * tombstones that this backup may need. It requires `withSalvage`, which precedes it in the encoding. Nodes before 0.8.0
-   * refuse it with VALIDATION.
+   * tombstones that this backup may need. It requires `withSalvage`, which precedes it in the encoding.
    */
   readonly backupTimeMs?: number;
 }

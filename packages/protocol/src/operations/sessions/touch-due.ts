@@ -14,7 +14,7 @@ export interface TouchDueQuery {
   readonly ttlMs: number | null;
   /** A fraction of the time to live, from 0 to 1. */
   readonly skipBelow: number;
-  /** The access is recorded only if the session has this user. Nodes older than 0.11.0 refuse it with VALIDATION. */
+  /** The access is recorded only if the session has this user. */
   readonly user?: string | undefined;
 }
 export interface TouchDue {

@@ -91,7 +91,6 @@ const event: Part<SessionEvent> = members<SessionEvent>({
   timeMs: integer,
   data: bytesOrNull,
   metadata,
-  // A node sends this only to clients that have announced `eventDetails`, because earlier ones refuse it.
   details: trailing(eventDetails),
 });
 

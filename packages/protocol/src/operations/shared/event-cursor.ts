@@ -33,7 +33,7 @@ export function startAtRevision(revision: number): WatchStart {
   return { cursor: { revision, order: 0 }, mayBeAhead: true };
 }
 
-/** A start that may be ahead is written as the end of the previous revision, which is the same place in every release. */
+/** A start that may be ahead is written as the end of the previous revision. */
 export function formatStart({ cursor, mayBeAhead }: WatchStart): string {
   return formatCursor(mayBeAhead && cursor.revision > 1 ? { revision: cursor.revision - 1, order: END_ORDER } : cursor);
 }

@@ -9,8 +9,7 @@ export interface UserLimit {
   readonly whenFull: 'reject' | 'drop-oldest';
   /**
    * Only the user's sessions whose IDs start with this prefix are counted and deleted. The ID of the written session
-   * must start with it too. Before state machine version 8, the write fails with NOT_SUPPORTED unless the prefix is
-   * empty. Default: all of the user's sessions.
+   * must start with it too. Default: all of the user's sessions.
    */
   readonly prefix?: string | undefined;
 }
@@ -30,7 +29,7 @@ export function assignmentsOf(given: Labels | null): readonly UserChange[] {
   return given === null || given.user === null ? [] : [{ action: 'assign', user: given.user, limit: given.userLimit }];
 }
 
-/** An empty prefix is omitted, so that older nodes accept the limit. */
+/** An empty prefix is omitted, as in the logs of versions that had none. */
 const prefix: Part<string | undefined> = {
   write: (value, to) => (value ? void to.push(value) : undefined),
   read: (from, name) => (from.left > 0 && decodesVersion(sinceVersion.limitPrefix) ? from.text(name) : undefined),
