@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
-import { SERVED_VERSION } from '@holdfast/sessions';
 import type { Agreement } from '@holdfast/storage';
 import type { Host } from '@holdfast/transport';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
@@ -46,7 +45,7 @@ describe('an empty node that searches for its cluster', () => {
     constructor(name: string, names: readonly string[], token = 'secret', more: Partial<Candidate> = {}) {
       const address = `${name}:1`;
       this.host = network.host(`key-${name}`, address, { loopback: false });
-      const own = { peerId: this.host.peerId, nonce: `nonce-${name}`, name, address, machineVersion: SERVED_VERSION };
+      const own = { peerId: this.host.peerId, nonce: `nonce-${name}`, name, address, machineVersion: 1 };
       const self: Candidate = { ...own, agreement: null, ...more };
       let standing = self;
       const { host } = this;
@@ -124,7 +123,7 @@ describe('an empty node that searches for its cluster', () => {
   it('does not consider a peer gone if its name resolves to another node, as after a move', async () => {
     const initialMember = (name: string, nodeId: number) => {
       const own = { peerId: `key-${name}`, nonce: `nonce-${name}`, name, address: `${name}:1` };
-      return { ...own, nodeId, machineVersion: SERVED_VERSION };
+      return { ...own, nodeId, machineVersion: 1 };
     };
     const initialMembers = [initialMember('a', 2), initialMember('b', 3), initialMember('c', 4)];
     const agreement = { clusterId: 'agreed', shards: 8, founders: initialMembers, isWithdrawn: false };

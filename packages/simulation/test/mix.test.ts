@@ -46,8 +46,7 @@ describe('the requests that the mix draws', () => {
 
   it('make proxies send each of their operations to a node', async function () {
     this.timeout(300_000);
-    const forOldNodes = ['redis-subscribe', 'redis-receive', 'redis-publish'];
-    let unsent = ofProxies.filter((type) => !forOldNodes.includes(type));
+    let unsent = ofProxies;
     for (let seed = 1; seed <= SEEDS_MAX && unsent.length > 0; seed += 1) {
       const workload = (['strings', 'notifications', 'restores', 'late-writes'] as const)[seed % 4];
       const options = { workload, nodes: 1, proxies: 1, seconds: 3, faults: [], thresholds: [] };

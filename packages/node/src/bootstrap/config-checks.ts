@@ -41,7 +41,8 @@ export function refuseConflicts(self: Candidate, found: readonly PollResult[]): 
     nodes.set(name, peerId);
     if (polled === 'self') continue;
     if ('clusterId' in polled) clusters.set(polled.clusterId, endpoint);
-    else if (polled.machineVersion < SERVED_VERSION) throw outdatedPeer(endpoint);
+    // Only the simulator runs this code at an old version.
+    else if (polled.machineVersion < Math.min(SERVED_VERSION, self.machineVersion)) throw outdatedPeer(endpoint);
     // If two nodes share a name or an address, only the one with the higher peer ID fails to start.
     else if (polled.peerId < self.peerId) refuseDuplicate(self, polled, endpoint);
   }
