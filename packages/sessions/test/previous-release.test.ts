@@ -110,7 +110,12 @@ describe('the state machine of the previous release', function () {
 
   it('has the same operation codes, and every write that its versions allow', () => {
     assert.equal(release.MACHINE_VERSION_MAX, PREVIOUS_VERSION);
-    assert.deepEqual({ ...operationCodes, ...release.operationCodes }, operationCodes);
+    const ours = Object.entries(operationCodes);
+    for (const [type, code] of Object.entries(release.operationCodes)) {
+      const kept = ours.filter(([ownType, ownCode]) => ownType === type || ownCode === code);
+      // A query, whose code is from 64 to 127, is never logged. It may be removed, but its code is not reused.
+      if (kept.length > 0 || code < 64 || code > 127) assert.deepEqual(kept, [[type, code]]);
+    }
     for (const { type } of loggedWrites)
       assert.ok(type in release.operationCodes, `${type} is new, so its since must be above ${PREVIOUS_VERSION}`);
   });

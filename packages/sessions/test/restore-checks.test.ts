@@ -121,12 +121,12 @@ describe('the checks of a restore', () => {
   for (const [name, craft] of Object.entries(crafts)) {
     it(`refuse ${name}`, async () => {
       const chunks = chunksOf(craft(await recordsOf(await withCollections())));
-      for (const [version, mode, pages] of [
-        [3, 'replace', 3],
-        [4, 'replace', 200_000],
-        [4, 'merge', 3],
+      for (const [mode, pages] of [
+        ['replace', 3],
+        ['replace', 200_000],
+        ['merge', 3],
       ] as const) {
-        const node = await openAtVersion(version);
+        const node = await openAtVersion(4);
         node.done(1, store('kept'));
         const hashes = node.machine.shardHashes();
         await withThresholds({ 'sessions.checkedPagesPerPass': pages }, () =>

@@ -24,10 +24,7 @@ export async function restore(
   };
   run({ type: 'restore-begin', restoreId: 'r', mode, deletedAfter });
   try {
-    for (const [number, chunk] of chunks.entries()) {
-      const command = { type: 'restore-chunk', restoreId: 'r', number, chunk } as const;
-      run(command);
-    }
+    for (const [number, chunk] of chunks.entries()) run({ type: 'restore-chunk', restoreId: 'r', number, chunk });
     const commit = { type: 'restore-commit', restoreId: 'r', chunks: chunks.length } as const;
     run(await restores.proposalCheck.checkCommit(commit));
   } catch (error) {
