@@ -2,7 +2,6 @@
 import { type Metric, nodeMetrics } from '../../../packages/http/src/metrics/index.ts';
 import { proxyMetrics, sharedMetrics } from '../../../packages/proxy/src/endpoints.ts';
 import type { RedisProxy } from '../../../packages/proxy/src/redis-proxy.ts';
-import { readRecords } from '../promises/records.ts';
 import { escapeText, generatedNotice } from './markdown.ts';
 
 export function metricsPage(): string {
@@ -32,12 +31,8 @@ ${metricsList(ofProxies)}
 }
 
 function metricsList(metrics: readonly Metric[]): string {
-  // Definitions do not declare their labels. The promises record them from a running cluster.
-  const promises = [...readRecords().values()].flat().join('\n');
-  const items = metrics.map(({ name, type, help }) => {
-    const matches = promises.matchAll(new RegExp(`^metric \\w+ ${name} label (\\w+)$`, 'gm'));
-    const labels = new Set(Array.from(matches, ([, label]) => `\`${label}\``));
-    const details = [...(type === 'gauge' ? [] : [type]), ...[...labels].sort()].join(', ');
+  const items = metrics.map(({ name, labels, type, help }) => {
+    const details = [...(type === 'gauge' ? [] : [type]), ...labels.map((label) => `\`${label}\``).sort()].join(', ');
     return `- \`${name}\`${details === '' ? '' : ` (${details})`}: ${escapeText(help)}`;
   });
   return items.join('\n');

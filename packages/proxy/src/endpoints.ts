@@ -57,7 +57,7 @@ export function proxyMetrics({ counters, upstreams }: RedisProxy): Metric[] {
   const total = (name: string, field: keyof typeof counters, help: string): Metric =>
     counter(`holdfast_proxy_${name}_total`, help, () => counters[field]);
   return [
-    nodeGauge('holdfast_proxy_info', 'Always 1, with the version of the proxy as a label.', ({ gauges }) =>
+    nodeGauge('holdfast_proxy_info{version}', 'Always 1, with the version of the proxy as a label.', ({ gauges }) =>
       sample(1, { version: gauges.process.version }),
     ),
     nodeGauge('holdfast_proxy_serving', '1 if a node with a quorum answers. Absent while no token is in use.', () =>

@@ -4,12 +4,12 @@ import { slowCauses } from '@holdfast/protocol';
 import { counter, gauge, type Metric, nodeGauge, sample } from './metric.ts';
 
 export const healthMetrics: readonly Metric[] = [
-  certificateTime('holdfast_certificate_not_before_timestamp_seconds', 'NotBefore', 'becomes valid'),
-  certificateTime('holdfast_certificate_not_after_timestamp_seconds', 'NotAfter', 'expires'),
-  tokenTime('holdfast_token_created_timestamp_seconds', 'createdAtMs', 'was created'),
-  tokenTime('holdfast_token_expiry_timestamp_seconds', 'expiresAtMs', 'expires'),
+  certificateTime('holdfast_certificate_not_before_timestamp_seconds{listener}', 'NotBefore', 'becomes valid'),
+  certificateTime('holdfast_certificate_not_after_timestamp_seconds{listener}', 'NotAfter', 'expires'),
+  tokenTime('holdfast_token_created_timestamp_seconds{token}', 'createdAtMs', 'was created'),
+  tokenTime('holdfast_token_expiry_timestamp_seconds{token}', 'expiresAtMs', 'expires'),
   nodeGauge(
-    'holdfast_reload_failed',
+    'holdfast_reload_failed{file}',
     '1 while a secret, key or certificate on disk is unusable, by file.',
     ({ meters }) =>
       reloadProblems(meters.info.current).flatMap(([file, problem]) =>
@@ -27,7 +27,7 @@ export const healthMetrics: readonly Metric[] = [
     (meters) => meters.eventLoop.idleMs() / 1_000,
   ),
   counter(
-    'holdfast_slow_requests_total',
+    'holdfast_slow_requests_total{reason}',
     'Requests that qualified for the slow log, by reason: execution, size or latency.',
     (meters) => Object.entries(meters.requests.slowLog.counts).flatMap(([reason, count]) => sample(count, { reason })),
   ),
@@ -42,7 +42,7 @@ export const healthMetrics: readonly Metric[] = [
     ({ requests }) => requests.slowLog.abortedScripts,
   ),
   nodeGauge(
-    'holdfast_advertised_address_reachable',
+    'holdfast_advertised_address_reachable{address}',
     '1 if this node can open a TCP connection to the advertised address of a running member, including its own.',
     ({ meters }) => {
       const { reachableAddresses = [], unreachableAddresses = [] } = meters.info.current;
@@ -51,7 +51,7 @@ export const healthMetrics: readonly Metric[] = [
     },
   ),
   nodeGauge(
-    'holdfast_node_slow',
+    'holdfast_node_slow{cause}',
     '1 if this node was much slower than its peers within the last minute, by cause: disk, cpu or network.',
     ({ meters }) => {
       const { slowCause } = meters.info.current;

@@ -18,6 +18,7 @@ export interface Sample {
 /** One metric, following Prometheus conventions: seconds, bytes, and `_total` for counters. */
 export interface Metric {
   readonly name: string;
+  readonly labels: readonly string[];
   readonly type: 'counter' | 'gauge' | 'histogram';
   /** The HELP text, written for readers who do not know Holdfast. */
   readonly help: string;
@@ -30,26 +31,28 @@ type Value = number | boolean | null | undefined;
 /** One value, or several that are told apart by their labels. */
 export type Reading = Value | readonly Sample[];
 
-export function metric(type: Metric['type'], name: string, help: string, read: (scrape: Scrape) => Reading): Metric {
-  return { name, help, type, read: (scrape) => samplesOf(read(scrape)) };
+/** @param series the name, followed by any labels, as in `holdfast_requests_total{operation,outcome}` */
+export function metric(type: Metric['type'], series: string, help: string, read: (scrape: Scrape) => Reading): Metric {
+  const [name = '', ...labels] = series.match(/\w+/g) ?? [];
+  return { name, labels, help, type, read: (scrape) => samplesOf(read(scrape)) };
 }
 
 function samplesOf(reading: Reading): readonly Sample[] {
   return typeof reading === 'object' && reading !== null ? reading : sample(reading);
 }
 
-export function counter(name: string, help: string, read: (meters: Meters) => Reading): Metric {
-  return metric('counter', name, help, ({ meters }) => read(meters));
+export function counter(series: string, help: string, read: (meters: Meters) => Reading): Metric {
+  return metric('counter', series, help, ({ meters }) => read(meters));
 }
 
 /** A gauge that is read even before the node has loaded its data directory. */
-export function nodeGauge(name: string, help: string, read: (scrape: Scrape) => Reading): Metric {
-  return metric('gauge', name, help, read);
+export function nodeGauge(series: string, help: string, read: (scrape: Scrape) => Reading): Metric {
+  return metric('gauge', series, help, read);
 }
 
 /** A gauge that is available only once the node has loaded its data directory. */
-export function gauge(name: string, help: string, read: (member: MemberGauges) => Reading): Metric {
-  return nodeGauge(name, help, ({ gauges: { member } }) => member && read(member));
+export function gauge(series: string, help: string, read: (member: MemberGauges) => Reading): Metric {
+  return nodeGauge(series, help, ({ gauges: { member } }) => member && read(member));
 }
 
 export function sample(value: Value, labels: Labels = {}): readonly Sample[] {
@@ -57,15 +60,16 @@ export function sample(value: Value, labels: Labels = {}): readonly Sample[] {
 }
 
 export function histogram(
-  name: string,
+  series: string,
   help: string,
   read: (meters: Meters) => Durations | readonly (readonly [Labels, Durations])[],
 ): Metric {
-  return metric('histogram', name, help, ({ meters }) => {
+  const defined: Metric = metric('histogram', `${series}{le}`, help, ({ meters }) => {
     const durations = read(meters);
-    if (!Array.isArray(durations)) return buckets(name, {}, durations as Durations);
-    return durations.flatMap(([labels, one]) => buckets(name, labels, one));
+    if (!Array.isArray(durations)) return buckets(defined.name, {}, durations as Durations);
+    return durations.flatMap(([labels, one]) => buckets(defined.name, labels, one));
   });
+  return defined;
 }
 
 function buckets(name: string, labels: Labels, { counts, sumMs }: Durations): readonly Sample[] {

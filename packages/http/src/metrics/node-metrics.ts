@@ -6,10 +6,10 @@ import { redisMetrics } from './redis-metrics.ts';
 import { resourceMetrics } from './resource-metrics.ts';
 
 const about: readonly Metric[] = [
-  nodeGauge('holdfast_build_info', 'Always 1. The label carries the Holdfast version.', ({ gauges }) =>
+  nodeGauge('holdfast_build_info{version}', 'Always 1. The label carries the Holdfast version.', ({ gauges }) =>
     sample(1, { version: gauges.process.version }),
   ),
-  gauge('holdfast_node_info', 'Always 1. The labels carry the node name and cluster ID.', (member) =>
+  gauge('holdfast_node_info{cluster,node}', 'Always 1. The labels carry the node name and cluster ID.', (member) =>
     sample(1, { node: member.name, cluster: member.clusterId }),
   ),
   nodeGauge(
@@ -21,7 +21,7 @@ const about: readonly Metric[] = [
 
 const requests: readonly Metric[] = [
   counter(
-    'holdfast_requests_total',
+    'holdfast_requests_total{operation,outcome}',
     'Client requests completed by this node, by operation and outcome (ok or an error code).',
     (meters) => meters.requests.counts().flatMap(({ count, ...labels }) => sample(count, labels)),
   ),
@@ -41,7 +41,7 @@ const requests: readonly Metric[] = [
     ({ requests: { writes } }) => writes,
   ),
   histogram(
-    'holdfast_write_part_duration_seconds',
+    'holdfast_write_part_duration_seconds{part}',
     'Latency of writes sent to the leader, by phase: waiting (queueing), network, disk (quorum fsync) and applying.',
     ({ writeParts }) =>
       (['waiting', 'network', 'disk', 'applying'] as const).map((part) => [{ part }, writeParts[part]]),
@@ -98,13 +98,13 @@ const peers: readonly Metric[] = [
   gauge('holdfast_clock_error_seconds', "Wall clock of this node minus the cluster's time.", (member) =>
     seconds(member.clockErrorMs),
   ),
-  gauge('holdfast_peer_up', '1 if this node is connected to the peer.', (member) =>
+  gauge('holdfast_peer_up{peer}', '1 if this node is connected to the peer.', (member) =>
     member.peers.flatMap(({ name, isUp }) => sample(isUp, { peer: name })),
   ),
-  gauge('holdfast_peer_round_trip_seconds', 'Minimum round-trip time to the peer over the last minute.', (member) =>
+  gauge('holdfast_peer_round_trip_seconds{peer}', 'Minimum round-trip time to the peer over the last minute.', (member) =>
     member.peers.flatMap(({ name, roundTripMs }) => sample(seconds(roundTripMs), { peer: name })),
   ),
-  gauge('holdfast_peer_clock_offset_seconds', 'Wall clock of the peer minus the wall clock of this node.', (member) =>
+  gauge('holdfast_peer_clock_offset_seconds{peer}', 'Wall clock of the peer minus the wall clock of this node.', (member) =>
     member.peers.flatMap(({ name, clockOffsetMs }) => sample(seconds(clockOffsetMs), { peer: name })),
   ),
 ];
@@ -178,7 +178,7 @@ const disk: readonly Metric[] = [
   ),
   gauge('holdfast_disk_free_bytes', 'Free space on the data volume.', (member) => member.diskFreeBytes),
   gauge(
-    'holdfast_disk_state',
+    'holdfast_disk_state{state}',
     '1 for the current state of the data volume: ok, low (below --disk-reserve) or full.',
     (member) => (['ok', 'low', 'full'] as const).flatMap((state) => sample(member.disk === state, { state })),
   ),
@@ -254,7 +254,7 @@ export const nodeMetrics: readonly Metric[] = [
   ...about,
   ...requests,
   counter(
-    'holdfast_token_requests_total',
+    'holdfast_token_requests_total{outcome,token}',
     'Requests by token name and outcome (ok, forbidden, error), over all protocols.',
     (meters) =>
       [...meters.requests.byToken].flatMap(([token, counts]) =>

@@ -16,16 +16,16 @@ export const redisMetrics: readonly Metric[] = [
     'Connections rejected by the Redis port at its connection limit.',
     ({ redis }) => redis.rejectedConnections,
   ),
-  counter('holdfast_redis_commands_total', 'Redis commands accepted by this node, by command.', (meters) =>
+  counter('holdfast_redis_commands_total{command}', 'Redis commands accepted by this node, by command.', (meters) =>
     [...meters.redis.commands].flatMap(([command, { calls }]) => sample(calls, { command })),
   ),
   counter(
-    'holdfast_redis_unsupported_commands_total',
+    'holdfast_redis_unsupported_commands_total{command}',
     'Unsupported Redis commands, also in scripts, by command. Words that may be no command count as other.',
     ({ requests }) => [...requests.unsupported.calls].flatMap(([command, calls]) => sample(calls, { command })),
   ),
   counter(
-    'holdfast_redis_unsupported_subscriptions_total',
+    'holdfast_redis_unsupported_subscriptions_total{event}',
     'Subscriptions to keyspace events that are never sent, such as hset, by event.',
     ({ requests }) => [...requests.unsentEvents.calls].flatMap(([event, calls]) => sample(calls, { event })),
   ),

@@ -9,7 +9,7 @@ export const resourceMetrics: readonly Metric[] = [
   budget('holdfast_memory_budget_bytes', 'The memory budget (--max-memory).', ({ limitBytes }) => limitBytes),
   budget('holdfast_memory_used_bytes', 'Memory that counts against the budget.', ({ usedBytes }) => usedBytes),
   budget('holdfast_memory_client_bytes', 'Memory in the buffers of clients.', ({ clientBytes }) => clientBytes),
-  budget('holdfast_memory_step', '1 for what the node currently does to stay within its budget.', ({ step: current }) =>
+  budget('holdfast_memory_step{step}', '1 for what the node currently does to stay within its budget.', ({ step: current }) =>
     memorySteps.flatMap((step) => sample(step === current, { step })),
   ),
   counter(
@@ -36,11 +36,11 @@ export const resourceMetrics: readonly Metric[] = [
     'Failed TLS handshakes and refused client certificates, except on the native listener.',
     'tlsFailures',
   ),
-  quotas('holdfast_quota_used', 'gauge', 'Sessions and bytes in a scope that has a quota.', (quota, labels) => [
+  quotas('holdfast_quota_used{resource}', 'gauge', 'Sessions and bytes in a scope that has a quota.', (quota, labels) => [
     ...sample(quota.sessions, { ...labels, resource: 'sessions' }),
     ...sample(quota.sizeBytes, { ...labels, resource: 'bytes' }),
   ]),
-  quotas('holdfast_quota_limit', 'gauge', 'The limits of a quota on sessions and bytes.', (quota, labels) => [
+  quotas('holdfast_quota_limit{resource}', 'gauge', 'The limits of a quota on sessions and bytes.', (quota, labels) => [
     ...sample(quota.sessionsMax, { ...labels, resource: 'sessions' }),
     ...sample(quota.sizeBytesMax, { ...labels, resource: 'bytes' }),
   ]),
@@ -82,7 +82,7 @@ function budget(name: string, help: string, read: (memory: MemoryMeter) => Readi
 }
 
 function listeners(name: string, type: Metric['type'], help: string, field: keyof ListenerCounts): Metric {
-  return metric(type, name, help, ({ meters }) =>
+  return metric(type, `${name}{listener}`, help, ({ meters }) =>
     [...meters.connections.listeners].flatMap(([listener, counts]) => sample(counts[field], { listener })),
   );
 }
@@ -93,7 +93,7 @@ function quotas(
   help: string,
   read: (quota: QuotaInfo, labels: Pick<QuotaInfo, 'prefix' | 'db'>) => ReturnType<Metric['read']>,
 ): Metric {
-  return metric(type, name, help, ({ gauges }) =>
+  return metric(type, `${name}{prefix,db}`, help, ({ gauges }) =>
     gauges.member?.quotas.flatMap((quota) => read(quota, { prefix: quota.prefix, db: quota.db })),
   );
 }
@@ -104,7 +104,7 @@ function policies(
   help: string,
   read: (policy: ObservedPolicy) => number | undefined,
 ): Metric {
-  return metric(type, name, help, ({ gauges }) =>
+  return metric(type, `${name}{pattern,db}`, help, ({ gauges }) =>
     gauges.member?.policies.flatMap((policy) => sample(read(policy), { pattern: policy.pattern, db: policy.db })),
   );
 }

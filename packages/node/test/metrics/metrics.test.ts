@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { nodeMetrics } from '@holdfast/http/metrics';
 import { hasPromtool, promtool } from '../../../../test-kit/src/promtool.ts';
 import { numberIn, ScrapedNodes, scrape } from '../../../../test-kit/src/scraped-nodes.ts';
 import { skip } from '../../../../test-kit/src/skip.ts';
@@ -26,6 +27,21 @@ describe('/metrics', () => {
     assert.ok(numberIn(page, 'holdfast_tombstones') > 0 && numberIn(page, 'holdfast_tombstone_memory_bytes') > 0);
     assert.equal(numberIn(page, 'holdfast_voters_up'), 2);
     assert.ok(numberIn(page, 'holdfast_log_sync_duration_seconds_sum') > 0);
+  });
+
+  it('has exactly the labels that the definitions declare for the manual', async () => {
+    const client = nodes.first.client();
+    const limits = { sessionsMax: 10, sizeBytesMax: null, evictAfterMs: null };
+    await client.execute({ type: 'set-quota', prefix: 'session-', db: 0, ...limits });
+    await client.execute({ type: 'set-policy', pattern: 'session-*', db: 0, stayDeletedMs: 60_000 });
+    const page = await scrape(nodes.first.http);
+    const compared = nodeMetrics.filter(({ name, type, labels }) => {
+      const line = new RegExp(`^${name}${type === 'histogram' ? '_bucket' : ''}[{ ].*`, 'm').exec(page)?.[0];
+      const served = Array.from(line?.matchAll(/[{,](\w+)="/g) ?? [], ([, label]) => label);
+      if (line !== undefined) assert.deepEqual(served.sort(), labels.toSorted(), name);
+      return served.length > 0;
+    });
+    assert.ok(compared.length >= 20, `only ${compared.length} metrics have labels`);
   });
 
   it("follows Prometheus's conventions", async function () {
