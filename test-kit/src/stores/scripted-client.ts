@@ -30,7 +30,7 @@ export class ScriptedClient {
   /** The options that give a store this client and its clock. */
   readonly options: { readonly client: StoreClient };
 
-  constructor(supportsLimitPrefix = true) {
+  constructor() {
     const { clock } = this;
     const session = () => ({ id: 'sess:s', data: this.data, metadata: this.metadata });
     const list = (call: (...args: unknown[]) => Promise<unknown>) =>
@@ -38,7 +38,7 @@ export class ScriptedClient {
         yield* (await call(...args)) as object[];
       };
     const client = {
-      supportsLimitPrefix,
+      clusterNowMs: () => undefined,
       decodeValue: (data: unknown) => structuredClone(data),
       getRaw: this.#method('getRaw', session),
       meta: this.#method('meta', () => this.metadata),

@@ -4,7 +4,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { storeEnvironmentOption } from '@holdfast/client/store-environment';
 import { RequestError } from '@holdfast/protocol';
 import { metadata } from '../../../../test-kit/src/metadata.ts';
-import { type AnyClient, KeyStore, readMany } from '../src/index.ts';
+import { type ClientApi, KeyStore, readMany } from '../src/index.ts';
 
 describe('bulk calls of a key store', () => {
   const keys = Array.from({ length: 600 }, (_, n) => `a:${n}`);
@@ -37,7 +37,7 @@ describe('bulk calls of a key store', () => {
         for (const id of idsWith(prefix)) values.delete(id);
       },
     };
-    store = new KeyStore({ client: client as unknown as AnyClient, timeoutMs: 10 }, '');
+    store = new KeyStore({ client: client as unknown as ClientApi, timeoutMs: 10 }, '');
   });
 
   it('give a call that waited for a clear its whole timeout', async () => {

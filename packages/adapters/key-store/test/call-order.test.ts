@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, RequestError } from '@holdfast/protocol';
 import { KeyStore } from '../src/index.ts';
-import type { AnyClient } from '../src/options.ts';
+import type { ClientApi } from '../src/index.ts';
 
 describe('the order of calls to a key store', () => {
   let sent: string[];
@@ -19,7 +19,7 @@ describe('the order of calls to a key store', () => {
       sent.push(`${name} ended`);
     };
     const client = { get: call('get'), store: call('put'), delete: call('delete'), deleteMatching: call('clear') };
-    store = new KeyStore({ client: client as unknown as AnyClient }, 'key:');
+    store = new KeyStore({ client: client as unknown as ClientApi }, 'key:');
   });
 
   it('lets no deletion overtake a write that waited for a clearing', async () => {

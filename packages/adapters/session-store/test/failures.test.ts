@@ -141,84 +141,21 @@ describe('recreating a session', () => {
   }
 });
 
-describe('a login with a limit of two sessions, on a cluster that counts all prefixes,', () => {
-  /** The user's sessions, newest first. */
-  const listed = (...ids: string[]) => ids.map((id, index) => ({ id, metadata: { createdAt: 9 - index } }));
-  const full: Script = ['USER_LIMIT', listed('sess:a', 'sess:b', 'blog:a')];
-  const open = (whenFull: 'reject' | 'drop-oldest', asksFirst: boolean) =>
-    new ScriptedStore({ user, userLimit: { sessions: 2, whenFull }, format: 'json' }, asksFirst);
+describe('a login that its limit refuses', () => {
+  const open = () => new ScriptedStore({ user, userLimit: { sessions: 2, whenFull: 'reject' }, format: 'json' });
 
-  const cases: readonly ['reject' | 'drop-oldest', Script, outcome: string, steps: string][] = [
-    ['reject', full, 'USER_LIMIT', ''],
-    ['reject', ['USER_LIMIT', listed('sess:s', 'sess:a', 'blog:a', 'blog:b')], 'saved', '4 reject'],
-    ['drop-oldest', ['USER_LIMIT', listed('sess:a', 'sess:b')], 'saved', '2 drop-oldest'],
-    ['drop-oldest', [...full, 'RESULT_DROPPED'], 'saved', 'delete sess:b, 3 reject'],
-    ['drop-oldest', [...full, UNKNOWN], 'TIMEOUT', 'delete sess:b'],
-    ['drop-oldest', [...full, 'NO_QUORUM'], 'NO_QUORUM', 'delete sess:b'],
-  ];
-  for (const [whenFull, script, outcome, steps] of cases) {
-    it(`ends as ${outcome} with ${whenFull}, after the steps [${steps}]`, async () => {
-      const test = open(whenFull, false);
-      test.script.push(...script);
-      assert.equal(await test.save({ user: 'ann' }), outcome);
-      const taken = test.calls
-        .slice(2)
-        .map(({ method, args, options }) =>
-          method === 'delete' ? `delete ${args}` : Object.values(Object(options.userLimit)).join(' '),
-        );
-      assert.equal(taken.join(', '), steps);
-    });
-  }
-
-  const inDoubt = errorOf(UNKNOWN, errorOf('NOT_SUPPORTED'));
-  const fallbacks: readonly [Script, outcome: string, sent: string][] = [
-    [['USER_LIMIT'], 'USER_LIMIT', 'store'],
-    [['NOT_SUPPORTED', 'NO_QUORUM'], 'NO_QUORUM', 'store, store'],
-    [[inDoubt, 'NO_QUORUM'], UNKNOWN, 'store, store again'],
-    [[inDoubt, 'QUOTA_EXCEEDED'], 'QUOTA_EXCEEDED', 'store, store again'],
-    [[inDoubt, 'USER_LIMIT'], 'saved', 'store, store again, listAll, store'],
-  ];
-  for (const [script, outcome, sent] of fallbacks) {
-    it(`first tries a limit within its prefix, and ends as ${outcome} by ${sent}`, async () => {
-      const test = open('reject', true);
-      test.script.push(...script);
-      assert.deepEqual([await test.save({ user: 'ann' }), test.sent], [outcome, sent]);
-    });
-  }
-
-  it('reports the latest of two unknown outcomes', async () => {
-    const [test, latest] = [open('reject', true), errorOf(UNKNOWN)];
-    test.script.push(inDoubt, latest);
-    await assert.rejects(test.store.save('s', { user: 'ann' }, null), (error) => error === latest);
+  it("fails after one request, which has the store's prefix", async () => {
+    const test = open();
+    test.script.push('USER_LIMIT');
+    assert.deepEqual([await test.save({ user: 'ann' }), test.sent], ['USER_LIMIT', 'store']);
+    assert.deepEqual(test.calls[0]?.options.userLimit, { sessions: 2, whenFull: 'reject', prefix: 'sess:' });
   });
 
-  it('writes and evicts nothing after its logout', async () => {
-    for (const [first, outcome, sent] of [
-      [inDoubt, UNKNOWN, 'store, delete'],
-      ['NOT_SUPPORTED', 'dropped', 'store, delete'],
-      ['USER_LIMIT', 'dropped', 'store, delete, listAll'],
-    ] as const) {
-      const test = open('drop-oldest', first !== 'USER_LIMIT');
-      test.script.push(first, 'ok', full[1]);
-      const [ended] = await Promise.all([test.save({ user: 'ann' }), test.store.destroy('s')]);
-      assert.deepEqual([ended, test.sent], [outcome, sent]);
-    }
-  });
-
-  it("holds a read of its session and its user's logout, but not another user's", async () => {
-    const test = await open('reject', false).read();
-    test.script.push('ok', test.delayed(10));
-    void test.store.save('s', { user: 'ann' }, null);
-    void test.save({ user: 'ann' });
-    await test.clock.pass(0);
-    void Promise.all([test.store.read('s'), test.store.destroyByUser('ann'), test.store.destroyByUser('bob')]);
-    await test.clock.pass(0);
-    assert.deepEqual(
-      [test.sent, test.calls[2]?.args],
-      ['store, getRaw, deleteMatching', [{ prefix: 'sess:', user: 'bob' }]],
-    );
-    await test.clock.pass(10);
-    assert.equal(test.calls.findLast(({ method }) => method === 'getRaw')?.options.timeoutMs, 2_990);
+  it('is dropped without an error after its logout', async () => {
+    const test = open();
+    test.script.push('USER_LIMIT');
+    const [ended] = await Promise.all([test.save({ user: 'ann' }), test.store.destroy('s')]);
+    assert.deepEqual([ended, test.sent], ['dropped', 'store, delete']);
   });
 });
 

@@ -10,8 +10,8 @@ export class ScriptedStore extends ScriptedClient {
   readonly store: SessionStore;
   chain = new SaveChain('s');
 
-  constructor(options: Partial<SessionStoreOptions> = {}, supportsLimitPrefix = true) {
-    super(supportsLimitPrefix);
+  constructor(options: Partial<SessionStoreOptions> = {}) {
+    super();
     this.store = new SessionStore({ ...this.options, onSaved: (event) => this.events.push(event), ...options });
   }
 

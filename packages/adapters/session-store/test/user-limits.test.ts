@@ -1,6 +1,6 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { sinceVersion, type UserLimit } from '@holdfast/protocol';
+import type { UserLimit } from '@holdfast/protocol';
 import { useVirtualNodes, type VirtualNodes } from '../../../../test-kit/src/stores/virtual-nodes.ts';
 import { SaveChain, SessionStore, type SessionStoreOptions } from '../src/index.ts';
 
@@ -41,22 +41,10 @@ describe('a device limit in one of two applications that share users', () => {
       assert.equal((await shop.ids(user)).length, 1);
     }
   });
-
-  it('holds with the client of an earlier release, which omits the prefix', async () => {
-    const client = nodes.connect();
-    const store = client.store.bind(client);
-    Reflect.deleteProperty(client, 'supportsLimitPrefix');
-    client.store = (id, data, { userLimit: limit = single, ...options } = {}) =>
-      store(id, data, { ...options, userLimit: { sessions: limit.sessions, whenFull: limit.whenFull } });
-    const [shop, blog] = [open(nodes, 'shop:', { userLimit: single, client }), open(nodes, 'blog:')];
-    await blog.save('blog', { user: 'ann' }, null);
-    for (const id of ['phone', 'laptop']) await shop.save(id, { user: 'ann' }, null);
-    assert.deepEqual([await shop.ids(), await blog.ids()], [['laptop'], ['blog']]);
-  });
 });
 
-describe('a device limit before the cluster can limit within a prefix', () => {
-  const nodes = useVirtualNodes({ nodes: 3, firstVersion: sinceVersion.limitPrefix - 1 });
+describe('a login with a device limit', () => {
+  const nodes = useVirtualNodes({ nodes: 3 });
 
   it("evicts only the store's own sessions", async () => {
     const [shop, blog] = [open(nodes, 'shop:', { userLimit: single }), open(nodes, 'blog:')];
