@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { readRecords } from '../src/promises/records.ts';
+import { readRecord } from '../src/promises/records.ts';
 import { flagsPage } from '../src/references/flags.ts';
 import { metricsPage } from '../src/references/metrics.ts';
 
@@ -11,7 +11,7 @@ function sectionOf(text: string, heading: string): string {
 }
 
 function promised(pattern: RegExp): RegExpExecArray[] {
-  const matches = [...[...readRecords().values()].flat().join('\n').matchAll(pattern)];
+  const matches = [...readRecord().lines.join('\n').matchAll(pattern)];
   assert.ok(matches.length >= 90, `only ${matches.length} promises match ${pattern}`);
   return matches;
 }

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import ts from 'typescript';
 import type { Offer } from './offer.ts';
 
-type Member = Pick<ts.Symbol, 'name' | 'declarations'>;
+type Member = Pick<ts.Symbol, 'name'>;
 
 export function addExports(offer: Offer, clone: string): void {
   const modules = modulesOf(clone);
@@ -16,7 +16,7 @@ export function addExports(offer: Offer, clone: string): void {
     declarations.some(
       (declaration) =>
         !declaration.getSourceFile().fileName.includes('/node_modules/') &&
-        (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) === 0,
+        (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.NonPublicAccessibilityModifier) === 0,
     );
   const membersOf = (type: ts.Type): Member[] =>
     (type.isUnion() ? type.types : [type]).flatMap((one): Member[] => {
@@ -43,16 +43,9 @@ export function addExports(offer: Offer, clone: string): void {
       // Members are listed once for all modules that export the same thing under the same name.
       if (firstNames.get(symbol) === exported.name) continue;
       firstNames.set(symbol, exported.name);
-      for (const member of members) {
-        if (isProtected(member)) offer.addUnpromised(`${path}.${member.name}`);
-        else offer.add(`${path}.${member.name}`);
-      }
+      for (const member of members) offer.add(`${path}.${member.name}`);
     }
   }
-}
-
-function isProtected({ declarations = [] }: Member): boolean {
-  return declarations.some((declaration) => ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Protected);
 }
 
 /** The declaration file of each module, by the name under which programs import it. */

@@ -1,6 +1,6 @@
 /** The public names of the packages for logins in other languages. They are read from the source, which needs no toolchain. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Offer } from './offer.ts';
 
@@ -69,8 +69,6 @@ const declarations: readonly Declaration[] = [
 
 export function addIntegrations(offer: Offer, clone: string): void {
   const directory = join(clone, 'integrations');
-  // Releases before 0.10.0 have no such packages.
-  if (!existsSync(directory)) return;
   for (const [kind, file, ...patterns] of declarations) {
     let found = [readFileSync(join(directory, file), 'utf8')];
     for (const pattern of patterns)

@@ -1,12 +1,12 @@
-// npm run record-promises [-- CLONE]: writes what this clone, or another built one, offers to e2e/promises/VERSION.txt.
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { offerOf, readRecords, recordsUrl } from './records.ts';
+// npm run record-promises: replaces the record in e2e/promises with what this built clone offers.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { offerOf, readRecord, recordsUrl } from './records.ts';
 
-const clone = resolve(process.argv[2] ?? '.');
-const { version } = JSON.parse(readFileSync(join(clone, 'package.json'), 'utf8'));
-const earlier = [...readRecords()].filter(([other]) => other.localeCompare(version, 'en', { numeric: true }) < 0);
-const promised = new Set(earlier.flatMap(([, lines]) => lines));
-const added = [...(await offerOf(clone)).lines].filter((line) => !promised.has(line)).sort();
-writeFileSync(new URL(`${version}.txt`, recordsUrl), added.map((line) => `${line}\n`).join(''));
-console.log(`e2e/promises/${version}.txt has ${added.length} promises`);
+const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+const [previous, offer] = [readRecord(), await offerOf(process.cwd())];
+// Lines that this run could not observe stay promised.
+const lines = new Set([...offer.lines, ...previous.lines.filter((line) => !offer.lacks(line))]);
+rmSync(new URL(`${previous.version}.txt`, recordsUrl));
+writeFileSync(new URL(`${version}.txt`, recordsUrl), `${[...lines].sort().join('\n')}\n`);
+console.log(`e2e/promises/${version}.txt has ${lines.size} promises`);
+for (const line of previous.lines) if (!lines.has(line)) console.log(`no longer promised: ${line}`);

@@ -4,16 +4,10 @@ import { pathToFileURL } from 'node:url';
 /** What a release offers to programs, as lines such as `flag store --ttl VALUE`. */
 export class Offer {
   readonly lines = new Set<string>();
-  readonly #unpromised = new Set<string>();
   readonly #unobserved: string[] = [];
 
   add(line: string): void {
     this.lines.add(line);
-  }
-
-  /** Keeps an earlier release's promise of this line, but makes no new one. */
-  addUnpromised(line: string): void {
-    this.#unpromised.add(line);
   }
 
   /** This run cannot tell about lines that begin so, as for the fields of the items in an empty list. */
@@ -22,7 +16,7 @@ export class Offer {
   }
 
   lacks(line: string): boolean {
-    if (this.lines.has(line) || this.#unpromised.has(line)) return false;
+    if (this.lines.has(line)) return false;
     return !this.#unobserved.some((prefix) => line.startsWith(prefix));
   }
 

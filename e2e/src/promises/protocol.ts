@@ -11,7 +11,7 @@ interface Definition {
   readonly answer: Encoder;
 }
 
-/** Optional fields that select another layout. Without them, the encoder shows the layout that earlier releases use. */
+/** Optional fields that select another layout. Without them, the encoder shows the basic layout. */
 const omitted: readonly string[] = ['protocol store request.userLimit.prefix'];
 
 export async function addProtocol(offer: Offer, clone: string): Promise<void> {

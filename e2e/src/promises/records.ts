@@ -1,4 +1,5 @@
-/** The files in `e2e/promises`: for each release, what it offers beyond the releases before it. */
+/** The one file in `e2e/promises`, which lists what the last release offers to programs. */
+import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { addCommandLine } from './command-line.ts';
 import { addExports } from './exports.ts';
@@ -9,13 +10,14 @@ import { addRunning } from './running.ts';
 
 export const recordsUrl: URL = new URL('../../promises/', import.meta.url);
 
-/** The lines of each release, by its version. */
-export function readRecords(): Map<string, string[]> {
-  const linesOf = (file: string): string[] => readFileSync(new URL(file, recordsUrl), 'utf8').match(/.+/g) ?? [];
-  return new Map(readdirSync(recordsUrl).map((file) => [file.replace(/\.txt$/, ''), linesOf(file)]));
+export function readRecord(): { readonly version: string; readonly lines: readonly string[] } {
+  const [file = '', ...others] = readdirSync(recordsUrl);
+  assert.deepEqual(others, [], 'e2e/promises must hold only the record of the last release');
+  const lines = readFileSync(new URL(file, recordsUrl), 'utf8').match(/.+/g) ?? [];
+  return { version: file.replace(/\.txt$/, ''), lines };
 }
 
-/** @param clone the directory of a built clone, of any release from 0.4.0 on */
+/** @param clone the directory of a built clone */
 export async function offerOf(clone: string): Promise<Offer> {
   const offer = new Offer();
   await addCommandLine(offer, clone);

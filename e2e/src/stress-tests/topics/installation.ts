@@ -76,7 +76,7 @@ export const installationTests: StressTests = {
   },
   promises: {
     does: 'Lists the commands, flags, JSON fields, metrics, routes, operations and exports of this build.',
-    passesIf: 'it has everything that e2e/promises records for this release and the earlier ones',
+    passesIf: 'it has everything that e2e/promises records for the last release',
     minutes: 2,
     // It has only one size.
     smoke: '--all',
