@@ -97,17 +97,12 @@ function limitsInCode(): Record<string, string> {
     Quotas: count(constant('protocol/operations/cluster/quotas', 'QUOTAS_MAX')),
     Policies: `${POLICIES_MAX}, for up to ${STAY_DELETED_MS_MAX / 86_400_000} days`,
     'Pattern of a policy': `${size(PATTERN_BYTES_MAX)}, which compares ${size(PATTERN_ELEMENTS_MAX)}`,
-    'ID or key': size(legacyLimits.idBytesMax),
-    Value: size(legacyLimits.valueBytesMax),
-    'Atomic write': `${size(legacyLimits.commandBytesMax)}, ${limits.txnOperationsMax} keys`,
   };
 }
 
 describe('the limits in the manual', () => {
   it('match the code, row by row', () => {
-    const [legacy = ''] =
-      /^\| During the upgrade .*\n(?:\|.*\n)+/m.exec(read('docs/reference/older-releases.md')) ?? [];
-    const rows = [...`${read('docs/reference/limits.md')}${legacy}`.matchAll(/^\| (\w.*?) *\| (.*?) *\|$/gm)]
+    const rows = [...read('docs/reference/limits.md').matchAll(/^\| (\w.*?) *\| (.*?) *\|$/gm)]
       .map(([, name, limit]) => [name, limit])
       .filter(([, limit]) => limit !== 'Limit');
     assert.deepEqual(rows, Object.entries(limitsInCode()));
