@@ -28,6 +28,7 @@ describe('bulk calls of a key store', () => {
     };
     const idsWith = (prefix: string) => [...values.keys()].filter((id) => id.startsWith(prefix));
     const client = {
+      clusterNowMs: () => undefined,
       get: (id: string, options: Options) => request(options, () => ({ id, data: values.get(id), metadata: {} })),
       store: (id: string, value: unknown, options: Options) => request(options, () => values.set(id, value)),
       delete: (id: string, options: Options) => request(options, () => Number(values.delete(id))),

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Failure, RequestError } from '@holdfast/protocol';
-import { KeyStore } from '../src/index.ts';
 import type { ClientApi } from '../src/index.ts';
+import { KeyStore } from '../src/index.ts';
 
 describe('the order of calls to a key store', () => {
   let sent: string[];

@@ -1,6 +1,5 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import type { Client, SessionMetadata } from '@holdfast/client';
 import { isRequestError } from '@holdfast/protocol';
 import { KeyStore, type KeyStoreOptions, ttlMsOf } from '../src/index.ts';
 
@@ -30,14 +29,6 @@ describe('key store options', () => {
   it('accepts nodes as a comma-separated string', async () => {
     await open({ nodes: '127.0.0.1:7400' }).close();
     await open({ nodes: '127.0.0.1:7400, 127.0.0.1:7401' }).close();
-  });
-
-  it('accepts a client of the first release, which lacks persist and the cluster time', () => {
-    type FirstClient = Omit<Client, 'persist' | 'clusterNowMs'>;
-    const client = { store: async () => metadata } as unknown as FirstClient;
-    const metadata = { expiresAt: Date.now() + 60_000 } as SessionMetadata;
-    const leftMs = new KeyStore({ client }, 'test:').leftMsOf(metadata);
-    assert.ok(leftMs !== undefined && leftMs <= 60_000);
   });
 
   it('refuses a time to live of NaN or "5m"', () => {

@@ -2,7 +2,6 @@
 /** What a store does after each failure of its client. */
 import assert from 'node:assert/strict';
 import { metadata } from '../../../../test-kit/src/metadata.ts';
-import { errorOf } from '../../../../test-kit/src/stores/scripted-client.ts';
 import { Creation, Creations } from '../src/creations.ts';
 import { outcomeOf, ScriptedStore, user } from './scripted-store.ts';
 

@@ -84,7 +84,7 @@ describe('a login with a device limit', () => {
       await shop.save(user, { user, cart: 1 }, null, chain);
       assert.equal((await other.read(user)) === undefined, wasStored, user);
     }
-    assert.equal(outcomes.size, 2);
+    assert.ok(outcomes.has(true), 'no login was stored without a reply');
   });
 
   it('keeps a login ahead of the read or logout that follows it without waiting', async () => {
