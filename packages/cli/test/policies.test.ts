@@ -55,6 +55,31 @@ describe('policy and set-user commands', () => {
     assert.doesNotMatch(stderr, /s3cr3t/);
   });
 
+  it('warn of keys of several shapes without printing a session ID', async () => {
+    for (const key of ['shop:sess:s3cr3ts3cr3ts3cr3t', 'shop:sess:an0ther-s3cr3t-0f-an0ther-length'])
+      await fourth.set(key, 1, 'EX', 600);
+    assert.equal((await run('policy set shop:* --db 4')).stderr, '');
+    await fourth.set('shop:cart:42', 1, 'EX', 600);
+    const { stderr } = await run('policy set shop:* --db 4');
+    assert.match(stderr, /several shapes, such as "shop:cart:NAME", "shop:sess:ID"\./);
+    await run('policy remove shop:* --db 4');
+    await fourth.flushdb();
+  });
+
+  it("refuse a pattern that covers a store's index, also before it has keys", async () => {
+    const before = await json('policy list');
+    await fourth.set('site:active-sessions-42', '[]');
+    for (const pattern of ['site:*', '*', 'auth:*', 'spring:session:*']) {
+      const { exitCode, stderr } = await run(`policy set ${pattern} --db 4`);
+      assert.deepEqual([exitCode, /covers the index of (Better Auth|Spring Session)/.test(stderr)], [2, true], pattern);
+    }
+    assert.deepEqual(await json('policy list'), before);
+    await fourth.set('auth:own', 1, 'EX', 600);
+    assert.equal((await run('policy set auth:* --db 4')).exitCode, 0);
+    await run('policy remove auth:* --db 4');
+    await fourth.flushdb();
+  });
+
   it('estimate the number of many keys, and find the locks that sort last', async () => {
     for (let batch = 0; batch < 14; batch += 1) {
       const nameOf = (at: number) => `many:${at % 100 === 0 ? 'lock:' : ''}${batch}-${at}`;

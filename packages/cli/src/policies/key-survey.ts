@@ -13,6 +13,7 @@ import {
   type PolicyKeys,
 } from '@holdfast/protocol';
 import type { SessionClient } from '../io.ts';
+import { storeOfIndex } from './store-indexes.ts';
 
 /** Up to this many keys with the pattern's prefix are all read. Of more, whole shards are read until there are as many. */
 const SAMPLE_KEYS = 10_000;
@@ -24,6 +25,8 @@ const VALUE_BYTES_MAX = 262_144;
 const VALUES_BYTES_MAX = 16_777_216;
 const VALUES_MS_MAX = 1_000;
 const SHORT_TTL_MS = 60_000;
+const SHAPES_MAX = 4;
+const ID_LENGTH_MIN = 16;
 /** The word must stand alone or begin with a capital, because a random session ID can contain any letters. */
 const lockWord =
   /(?:(?:^|[^a-zA-Z\d])(?:(?:red)?locks?|mutex|semaphore|LOCKS?|MUTEX)|Lock(?=:|$)|Mutex)(?:[^a-zA-Z\d]|$)/;
@@ -41,6 +44,10 @@ export interface KeySurvey {
   readonly withoutTtl: number;
   /** Without login records, which need no policy. */
   readonly withUser: number;
+  /** A few forms of the matching keys, without anything that could be a session ID. */
+  readonly shapes: readonly string[];
+  /** The store whose index is among the matching keys. */
+  readonly indexOf: string | null;
 }
 
 /** @param except keys that match one of these do not count as matching */
@@ -121,7 +128,9 @@ class Sample {
     shortTtls: 0,
     withoutTtl: 0,
     withUser: 0,
+    indexOf: null as string | null,
   };
+  readonly #shapes = new Set<string>();
 
   constructor(client: SessionClient, { pattern, db }: PolicyKeys, except: readonly PolicyKeys[]) {
     this.#client = client;
@@ -138,7 +147,8 @@ class Sample {
 
   survey(accuracy: KeySurvey['accuracy'], scale: number): KeySurvey {
     const matches = Math.round(this.#counts.examined * scale);
-    return { matches: accuracy === 'estimate' ? Number(matches.toPrecision(2)) : matches, accuracy, ...this.#counts };
+    const shown = accuracy === 'estimate' ? Number(matches.toPrecision(2)) : matches;
+    return { matches: shown, accuracy, ...this.#counts, shapes: [...this.#shapes].sort() };
   }
 
   #add({ id, metadata: { ttlMs, expiresAt, user } }: ListItem): void {
@@ -150,11 +160,23 @@ class Sample {
     if (expiresAt === null) counts.withoutTtl += 1;
     if (user !== null && loginKeyOf(id) === undefined) counts.withUser += 1;
     const key = keyOf(this.#db, id)?.toString() ?? '';
+    counts.indexOf ??= storeOfIndex(key) ?? null;
+    if (this.#shapes.size < SHAPES_MAX) this.#shapes.add(shapeOf(key, this.#pattern.prefix));
     const found = lockWord.exec(key);
     if (found === null) return;
     counts.lockNames += 1;
     counts.lockExample ??= masked(key, this.#pattern.prefix, found.index, found.index + found[0].length);
   }
+}
+
+/** Keeps the prefix that the operator typed, and short words before a colon, as in `shop:cart:ID`. */
+function shapeOf(key: string, prefix: string): string {
+  const parts = key.slice(prefix.length).split(':');
+  const shapes = parts.map((part, at) => {
+    if (part.length >= ID_LENGTH_MIN) return 'ID';
+    return at < parts.length - 1 && /^[a-z_.-]*$/.test(part) ? part : 'NAME';
+  });
+  return prefix + shapes.join(':');
 }
 
 /** Keeps the prefix that the operator typed, and the characters from `from` to `to`. */

@@ -4,7 +4,7 @@ import { policyRemoveCommand, policySetCommand, UNBLOCKING_MS } from '@holdfast/
 import { describePolicy, KeyPattern, type PolicySettings } from '@holdfast/protocol';
 import type { KeySurvey } from './key-survey.ts';
 
-export interface MatchingKeys extends KeySurvey {
+export interface MatchingKeys extends Omit<KeySurvey, 'indexOf'> {
   readonly collections: number;
 }
 
@@ -23,13 +23,13 @@ export function removalWarnings(policy: PolicySettings, keys: KeySurvey): string
   ];
 }
 
-function among({ accuracy, examined }: KeySurvey): string {
+function among({ accuracy, examined }: Pick<KeySurvey, 'accuracy' | 'examined'>): string {
   return `of the ${examined} ${accuracy === 'exact' ? 'matching' : 'sampled'} keys`;
 }
 
 /** Warns of matching keys that are probably not sessions. */
 function otherKeyWarnings(policy: PolicySettings, keys: MatchingKeys): string[] {
-  const { lockNames, lockExample, shortTtls, collections, withoutTtl } = keys;
+  const { lockNames, lockExample, shortTtls, collections, withoutTtl, shapes } = keys;
   const lockSigns = [
     ...(lockNames === 0 ? [] : [`${lockNames} named like ${JSON.stringify(lockExample)}`]),
     ...(shortTtls === 0 ? [] : [`${shortTtls} with a time to live of a minute or less`]),
@@ -43,6 +43,10 @@ function otherKeyWarnings(policy: PolicySettings, keys: MatchingKeys): string[] 
     warnings.push(
       `lists, sets, sorted sets or streams match (at least ${collections}). ` +
         'Once such a key is empty, it cannot be filled again under a policy, which stops a job queue.',
+    );
+  if (shapes.length > 1)
+    warnings.push(
+      `the matching keys have several shapes, such as ${shapes.map((one) => JSON.stringify(one)).join(', ')}.`,
     );
   if (withoutTtl > 0) warnings.push(`sessions usually expire, but ${withoutTtl} ${among(keys)} never will.`);
   if (warnings.length === 0) return [];
