@@ -144,8 +144,12 @@ describe('the writes of SESSION.CHECK', () => {
         ['0:0:0:0:0:FFFF:C000:0201', [HOME]],
         ['2001:0DB8:0:0:0:0:0:3', [CAFE]],
         ['fe80::1%eth0', ['fe80::1']],
+        ...[`${HOME}:51234`, ` ${HOME} `, `/${HOME}`, `"${HOME}:80"`, `[::ffff:${HOME}]:80`].map(
+          (word): [Word, string[]] => [word, [HOME]],
+        ),
+        ...[`[${CAFE}]`, `[${CAFE}]:443`, `"[${CAFE}%eth0]:443"`].map((word): [Word, string[]] => [word, [CAFE]]),
         [`${'abcd:'.repeat(6)}255.255.255.255`, [`${'abcd:'.repeat(6)}ffff:ffff`]],
-        ...['', 'unknown', '192.0.2.1:80', '192.0.2.01', '%', '::1\0', '1'.repeat(99_999), Buffer.of(0xff)].map(
+        ...['', 'unknown', `${HOME}, ${WORK}`, '192.0.2.01', '%', '::1\0', '1'.repeat(99_999), Buffer.of(0xff)].map(
           (word): [Word, string[]] => [word, []],
         ),
       ];
