@@ -13,7 +13,6 @@ const example: string = JSON.parse(`"${/`'(\S+shop:login:d)'`/.exec(page)?.[1] ?
 describe('docs/using/events.md: followLogins', function () {
   this.timeout(60_000);
   const server = useRedisNode();
-  // The manual gives the records a database of their own.
   const redis = server.connect({ db: 1 });
   const send = (line: string) => redis.call(...(line.split(' ') as [string]));
   let prefix: string;

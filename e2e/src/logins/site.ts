@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
@@ -90,6 +91,14 @@ export class Site implements AsyncDisposable {
   async keys({ id }: Account, prefix = this.prefix): Promise<string[]> {
     const rows = (await this.redis.call('SESSION.LIST', id, 'PREFIX', `${prefix}login:`)) as [string][];
     return rows.map(([key]) => key);
+  }
+
+  /** Gives the account a transition record, although the site's logins have closed the transition. Returns its key. */
+  async addTransitionRecord({ id }: Account): Promise<string> {
+    const key = `${this.prefix}login:t${createHash('sha256').update(id).digest('hex').slice(0, 31)}`;
+    await this.redis.call('SESSION.CREATE', `${key}-new`, id, '{}', 'PX', 3_600_000);
+    await this.redis.call('SESSION.RENAME', `${key}-new`, key, id);
+    return key;
   }
 
   /** Sends what `holdfast delete --user` sends. */

@@ -49,7 +49,7 @@ describe("a helpdesk's token", function () {
     holders.scoped = await cluster.createToken('scoped', { role: 'helpdesk', prefix: 'shop:' });
     const { native, redis } = cluster.root;
     const value = JSON.stringify({ agent: 'Firefox', address: '192.0.2.7', other: MARK });
-    for (const start of ['shop:login:d', 'shop:login:t', 'blog:login:d'])
+    for (const start of ['shop:login:t', 'shop:login:d', 'blog:login:d'])
       await redis.call('SESSION.CREATE', start + secret(), 'ann', value, 'PX', 3_600_000);
     // The large one enters the slow log.
     for (const data of [{ agent: MARK }, MARK.repeat(100_000)])

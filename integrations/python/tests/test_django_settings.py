@@ -76,16 +76,6 @@ class SettingsTest(Case):
         with override_settings(HOLDFAST_LOGINS=cached_db, CACHES=ignoring, SESSION_CACHE_ALIAS="sessions"):
             self.assertEqual(check_ids(), ["holdfast_logins.W001"])
 
-    def test_records_in_the_database_of_a_cache_are_reported(self):
-        caches = {"default": {"BACKEND": "django.core.cache.backends.redis.RedisCache", "LOCATION": "redis://host"}}
-        for options, expected in [
-            ({**OPTIONS, "URL": "redis://:token@host:6379/0"}, ["holdfast_logins.W003"]),
-            ({**OPTIONS, "URL": "redis://host/2"}, []),
-            ({**CACHE_ENGINE, "URL": "redis://host"}, []),
-        ]:
-            with override_settings(HOLDFAST_LOGINS=options, CACHES=caches):
-                self.assertEqual(check_ids(), expected)
-
     def test_the_stand_in_fails_the_check_in_production(self):
         with patch.dict(vars(mail)):
             del mail.outbox

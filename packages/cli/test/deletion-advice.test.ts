@@ -154,7 +154,8 @@ describe('what an operator is told about deletions', () => {
   });
 
   it('counts a transition record as a user only once it has been used', async () => {
-    const [used = ''] = await Promise.all([logIn('1', 't'), logIn('2', 't'), logIn('3')]);
+    const [used = ''] = await Promise.all([logIn('1', 't'), logIn('2', 't')]);
+    await logIn('3');
     const users = async (flags = '') => (await succeed(`count --distinct-users${flags}`)).stdout;
     assert.equal(await users(), '1\n');
     assert.equal(await users(' --accessed-after 5m'), '1\n');

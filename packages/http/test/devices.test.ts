@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { Requester } from '@holdfast/frontend';
 import { formatToken, type TokenInfo, verifierOf } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { keysWithoutMarkers } from '../../../test-kit/src/without-markers.ts';
 import { send } from './http-node.ts';
 
 const recordKey = (start = 'shop:login:d'): string => start + randomBytes(16).toString('hex').slice(1);
@@ -49,9 +50,9 @@ describe("the routes for a user's devices", function () {
   for (const db of [0, 5] as const) {
     it(`end a device that was renamed, and the transition record, with a reason, in database ${db}`, async () => {
       const user = `ann${db}`;
-      const [phone, laptop] = [await logIn(db, user, 'phone'), await logIn(db, user, 'laptop')];
       await logIn(db, user, 'old', recordKey('shop:login:t'));
       const other = await logIn(db, user, 'old', recordKey('blog:login:t'));
+      const [phone, laptop] = [await logIn(db, user, 'phone'), await logIn(db, user, 'laptop')];
       const { name, kind, application, address, id } = (await list(user)).find(
         ({ device }: { device: string }) => device === 'phone',
       );
@@ -61,7 +62,7 @@ describe("the routes for a user's devices", function () {
       const end = `DELETE /v1/devices?user=${user}&device=${name}&reason=ticket+4711`;
       assert.deepEqual((await as('alice', end)).json, { deleted: 1 });
       assert.deepEqual((await as('alice', end)).json, { deleted: 0 });
-      assert.deepEqual((await connections[db].keys('*')).sort(), [other, laptop]);
+      assert.deepEqual(await keysWithoutMarkers(connections[db]), [other, laptop]);
       const [{ device, cause, by, reason }] = (
         await as('alice', `GET /v1/devices/history?user=${user}&application=shop:`)
       ).json.items;
@@ -81,7 +82,7 @@ describe("the routes for a user's devices", function () {
       return deleteMatching.apply(this, args);
     };
     assert.deepEqual((await as('alice', `DELETE /v1/devices?user=ann&device=${name}`)).json, { deleted: 1 });
-    assert.equal(await connections[0].dbsize(), 0);
+    assert.equal((await keysWithoutMarkers(connections[0])).length, 0);
   });
 
   it('keep to a scope, and to one application', async () => {
@@ -94,7 +95,10 @@ describe("the routes for a user's devices", function () {
     for (const { name } of await list('cy')) await as('shop5', `DELETE /v1/devices?user=cy&device=${name}`);
     await logIn(5, 'cy', 'd');
     assert.equal((await as('shop5', 'DELETE /v1/devices?user=cy&device=all&reason=takeover')).json.deleted, 1);
-    assert.deepEqual([...(await connections[0].keys('*')), ...(await connections[5].keys('*'))], spared);
+    assert.deepEqual(
+      [...(await keysWithoutMarkers(connections[0])), ...(await keysWithoutMarkers(connections[5]))],
+      spared,
+    );
     assert.equal(
       (await as('alice', 'DELETE /v1/devices?user=cy&device=all&application=blog:&reason=x')).json.deleted,
       1,
@@ -108,7 +112,7 @@ describe("the routes for a user's devices", function () {
         ['x', 'takeover', null],
       ],
     );
-    assert.equal(await connections[0].dbsize(), 1);
+    assert.equal((await keysWithoutMarkers(connections[0])).length, 1);
   });
 
   it('refuse a search outside the scope, which would otherwise seem to find the user logged out', async () => {
@@ -132,7 +136,7 @@ describe("the routes for a user's devices", function () {
     for (const id of ['s1', 's12']) await server.node.client().store(id, 1, { user: 'ed', tags: [`device:${id}`] });
     const { name } = (await list('ed')).find(({ device }: { device: string }) => device === 's1');
     assert.equal((await as('alice', `DELETE /v1/devices?user=ed&device=${name}`)).json.deleted, 1);
-    assert.deepEqual(await connections[0].keys('*'), ['s12']);
+    assert.deepEqual(await keysWithoutMarkers(connections[0]), ['s12']);
   });
 
   it('name the mistake in a request, and end nothing', async () => {
@@ -154,6 +158,6 @@ describe("the routes for a user's devices", function () {
     }
     const tooLong = await as('alice', `DELETE /v1/devices?user=ann&device=all&application=${'x'.repeat(3_000)}`);
     assert.equal(tooLong.json.error.code, 'TOO_LARGE');
-    assert.equal(await connections[0].dbsize(), 1);
+    assert.equal((await keysWithoutMarkers(connections[0])).length, 1);
   });
 });

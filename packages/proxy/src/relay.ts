@@ -76,7 +76,7 @@ function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<
 function publicFormOf(request: Request | RedisCommand): Request {
   if (request.type === 'execute') return { type: 'redis-write', units: request.input };
   if (request.type === 'refresh') return { type: 'redis-expire', id: request.id, ttlMs: request.ttlMs };
-  if (request.type === 'flush') return { type: 'redis-begin-flush', database: request.scope?.db ?? null };
+  if (request.type === 'flush') return { type: 'redis-begin-flush', database: request.database ?? null };
   if (request.type !== 'effects') return request;
   if (request.causes.length > 0) return { type: 'redis-flush', ids: request.causes.map(({ id }) => id) };
   const items = request.operations.map((operation) => {

@@ -14,9 +14,9 @@ function callFailingAfter(steps: number): Call {
     return 0;
   };
   const keys = Array.from({ length: 2 * limits.idsPerCommandMax }, (_, i) => `k${i}`);
-  const items = keys.map((id) => ({ id, metadata: { sizeBytes: 1 } }));
+  const items = keys.map((id) => ({ id, metadata: { sizeBytes: 1, user: null } }));
   const list = async () => ({ items, cursor: null });
-  const service = { audit: { action() {} } };
+  const service = { audit: { action() {} }, state: { committed: () => ({ version: 11 }) } };
   // The announcement of a flush deletes nothing.
   const request = async ({ type }: { readonly type: string }) => (type === 'flush' ? {} : write());
   const requester = { delete: write, request, list, service, principal: rootPrincipal('test') };

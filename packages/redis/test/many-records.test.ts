@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { withThresholds } from '@holdfast/base';
 import type { ListOptions } from '@holdfast/client';
 import { Requester } from '@holdfast/frontend';
 import { type ListFilter, prefixOf, storeCommand } from '@holdfast/protocol';
@@ -80,6 +81,17 @@ describe('a user with many login records', function () {
       await sleep(500);
       return (await keys()).length === 1_600;
     });
+  });
+
+  it('reads no more records for each pending login than a user at the threshold does', async () => {
+    await fill(2_000);
+    await withThresholds({ 'redis.loginRecordsPerReply': 100 }, async () => {
+      for (let number = 0; number < 42; number += 1) {
+        await create(NEW - number, 'PENDING');
+        if (number === 0) await until('all records are read', async () => listedCount > 2_000);
+      }
+    });
+    assert.ok(listedCount < 8_000, `42 logins read ${listedCount} records`);
   });
 
   it('logs in without waiting for an eviction', async () => {

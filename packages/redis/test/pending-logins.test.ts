@@ -104,6 +104,33 @@ describe('pending and machine logins', () => {
     assert.deepEqual([await listed('machine'), await listed('pending')], [[ROBOT], [NEW]]);
   });
 
+  it('displace those of the commonest label, so that unused logins do not crowd out machines', async () => {
+    for (const number of range(100, 100)) await create(number, 'DEVICE', 'Firefox on Linux', 'PENDING');
+    for (const number of range(1, 4)) await create(number, 'DEVICE', 'reports', 'MACHINE');
+    assert.deepEqual([await listed('machine'), (await listed('pending')).length], [range(1, 4), 96]);
+  });
+
+  it("displace pending logins before a machine's of the same label", async () => {
+    await withThresholds({ 'redis.loginNonDevicesMax': 2 }, async () => {
+      await create(ROBOT, 'DEVICE', 'curl', 'MACHINE');
+      await create(PHONE, 'DEVICE', 'curl', 'PENDING');
+      await useAfter(PHONE, ROBOT, 'PX', DAY_MS);
+      await create(NEW, 'DEVICE', 'curl', 'PENDING');
+    });
+    assert.deepEqual([await listed('machine'), await listed('pending')], [[ROBOT], [NEW]]);
+  });
+
+  it('come back only after the earlier endings of their pipeline', async () => {
+    for (const end of ['SESSION.END', 'DEL']) {
+      await redis.call('SESSION.DELUSER', user);
+      for (const number of [LAPTOP, PHONE]) await create(number);
+      await useAfter(PHONE, LAPTOP);
+      await create(NEW, ...limitOf(2), 'PENDING');
+      await redis.pipeline().call(end, keyOf(PHONE)).call('SESSION.CHECK', keyOf(NEW), user).exec();
+      assert.deepEqual(await listed(), [LAPTOP, NEW], end);
+    }
+  });
+
   it('do not displace one that has just come back', async () => {
     await create(LAPTOP);
     await withThresholds({ 'redis.loginNonDevicesMax': 1 }, async () => {

@@ -2,7 +2,7 @@
 /** What a restore may bring back from version 6: scopes, flushes, large users, and the bound of the record. */
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
-import { type Command, encodeCommandBody, limits, operationCodes, type Scope } from '@holdfast/protocol';
+import { type Command, encodeCommandBody, limits, operationCodes, type Scope, sinceVersion } from '@holdfast/protocol';
 import { SessionMachine, TOMBSTONE_KEPT_MS } from '../src/index.ts';
 import { Driven, each, openAtVersion, options, store, takeSnapshot } from './harness.ts';
 import { backUp } from './restore-harness.ts';
@@ -148,6 +148,22 @@ describe('the merge rule', () => {
       }
     });
   }
+
+  it('restores the login records that a FLUSHDB would have kept, but not after a FLUSHALL of the same scope', async () => {
+    const record = `app:login:d${'0'.repeat(31)}`;
+    const flushdb = { type: 'flush', scope: database0, sparesLogins: true } as const;
+    for (const [flushes, left] of [
+      [[flushdb], [record]],
+      [[{ type: 'flush', scope: database0 }, flushdb], []],
+    ] as const) {
+      const target = await Target.lacking(['a', record], sinceVersion.flushSparesLogins);
+      target.begin();
+      target.copy();
+      for (const flush of flushes) target.run(flush);
+      target.upload();
+      assert.deepEqual(await target.commit(), left);
+    }
+  });
 
   it('applies a deletion by user to a session whose ID had another user then, and has that user again', async () => {
     const target = await Target.lacking(['a']);

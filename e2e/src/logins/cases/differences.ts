@@ -1,11 +1,8 @@
 /** Details of the rules in which separate implementations easily differ. */
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { type Account, type App, remembered, summaryOf } from '../app.ts';
 import { Browser } from '../browser.ts';
 import type { Site } from '../site.ts';
-
-const HOUR_MS = 3_600_000;
 
 async function currentId(app: App, browser: Browser): Promise<string> {
   return (await app.list(browser)).find(({ isCurrent }) => isCurrent)?.id ?? assert.fail('no current device');
@@ -83,8 +80,7 @@ export async function returnIsUnconfirmed(site: Site): Promise<void> {
 export async function impersonationSparesEarlierLogins(site: Site): Promise<void> {
   const [first, second] = await site.pair();
   const [admin, ann] = [await first.register('admin'), await first.register()];
-  const transition = `${site.prefix}login:t${createHash('sha256').update(ann.id).digest('hex').slice(0, 31)}`;
-  await site.redis.call('SESSION.CREATE', transition, ann.id, '{}', 'PX', HOUR_MS);
+  const transition = await site.addTransitionRecord(ann);
   for (const route of ['return', 'logout']) {
     await first.call(await impersonate(second, admin, ann), route);
     assert.deepEqual(await site.keys(ann), [transition], `the records of an impersonation's target after /${route}`);

@@ -130,6 +130,8 @@ export async function transition(site: Site): Promise<void> {
     logIn(cy),
     logIn(dee),
   ]);
+  // The other cases' logins have closed the transition.
+  await site.redis.del(...(await site.redis.keys(`${site.prefix}*transition`)), `${site.prefix}transition`);
   const { code, stdout, stderr } = await first.transition(accounts);
   assert.equal(code, 0, `the transition failed: ${stdout}${stderr}`);
 

@@ -41,9 +41,7 @@ export async function secondFactor(site: Site): Promise<void> {
   await site.deleteUser(bob);
   await site.assertOut(waiting, 'a first factor outlived a deletion');
 
-  const hash = Buffer.from(await crypto.subtle.digest('SHA-256', Buffer.from(bob.id))).toString('hex');
-  const transition = `${site.prefix}login:t${hash.slice(0, 31)}`;
-  await site.redis.call('SESSION.CREATE', transition, bob.id, '{}', 'PX', 3_600_000);
+  const transition = await site.addTransitionRecord(bob);
   await first.call(await first.logIn(bob, passwordOnly), 'logout');
   await first.logIn(ann, {}, await first.logIn(bob, passwordOnly));
   assert.deepEqual(await site.keys(bob), [transition], 'a password alone ended the logins from before the package');

@@ -3,7 +3,10 @@ import type { Metric, Sample } from './metric.ts';
 
 export const CONTENT_TYPE: string = 'text/plain; version=0.0.4; charset=utf-8';
 
-export function formatMetric({ name, help, type }: Omit<Metric, 'read' | 'labels'>, samples: readonly Sample[]): string {
+export function formatMetric(
+  { name, help, type }: Omit<Metric, 'read' | 'labels'>,
+  samples: readonly Sample[],
+): string {
   const lines = samples.map(({ metricName = name, labels = {}, value }) => {
     const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(String(text), /[\\\n"]/g)}"`);
     return `${metricName}${pairs.length === 0 ? '' : `{${pairs.join(',')}}`} ${formatValue(value)}\n`;

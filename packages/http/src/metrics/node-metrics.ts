@@ -101,11 +101,15 @@ const peers: readonly Metric[] = [
   gauge('holdfast_peer_up{peer}', '1 if this node is connected to the peer.', (member) =>
     member.peers.flatMap(({ name, isUp }) => sample(isUp, { peer: name })),
   ),
-  gauge('holdfast_peer_round_trip_seconds{peer}', 'Minimum round-trip time to the peer over the last minute.', (member) =>
-    member.peers.flatMap(({ name, roundTripMs }) => sample(seconds(roundTripMs), { peer: name })),
+  gauge(
+    'holdfast_peer_round_trip_seconds{peer}',
+    'Minimum round-trip time to the peer over the last minute.',
+    (member) => member.peers.flatMap(({ name, roundTripMs }) => sample(seconds(roundTripMs), { peer: name })),
   ),
-  gauge('holdfast_peer_clock_offset_seconds{peer}', 'Wall clock of the peer minus the wall clock of this node.', (member) =>
-    member.peers.flatMap(({ name, clockOffsetMs }) => sample(seconds(clockOffsetMs), { peer: name })),
+  gauge(
+    'holdfast_peer_clock_offset_seconds{peer}',
+    'Wall clock of the peer minus the wall clock of this node.',
+    (member) => member.peers.flatMap(({ name, clockOffsetMs }) => sample(seconds(clockOffsetMs), { peer: name })),
   ),
 ];
 

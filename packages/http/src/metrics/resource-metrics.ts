@@ -9,8 +9,10 @@ export const resourceMetrics: readonly Metric[] = [
   budget('holdfast_memory_budget_bytes', 'The memory budget (--max-memory).', ({ limitBytes }) => limitBytes),
   budget('holdfast_memory_used_bytes', 'Memory that counts against the budget.', ({ usedBytes }) => usedBytes),
   budget('holdfast_memory_client_bytes', 'Memory in the buffers of clients.', ({ clientBytes }) => clientBytes),
-  budget('holdfast_memory_step{step}', '1 for what the node currently does to stay within its budget.', ({ step: current }) =>
-    memorySteps.flatMap((step) => sample(step === current, { step })),
+  budget(
+    'holdfast_memory_step{step}',
+    '1 for what the node currently does to stay within its budget.',
+    ({ step: current }) => memorySteps.flatMap((step) => sample(step === current, { step })),
   ),
   counter(
     'holdfast_memory_cache_shrinks_total',
@@ -36,10 +38,15 @@ export const resourceMetrics: readonly Metric[] = [
     'Failed TLS handshakes and refused client certificates, except on the native listener.',
     'tlsFailures',
   ),
-  quotas('holdfast_quota_used{resource}', 'gauge', 'Sessions and bytes in a scope that has a quota.', (quota, labels) => [
-    ...sample(quota.sessions, { ...labels, resource: 'sessions' }),
-    ...sample(quota.sizeBytes, { ...labels, resource: 'bytes' }),
-  ]),
+  quotas(
+    'holdfast_quota_used{resource}',
+    'gauge',
+    'Sessions and bytes in a scope that has a quota.',
+    (quota, labels) => [
+      ...sample(quota.sessions, { ...labels, resource: 'sessions' }),
+      ...sample(quota.sizeBytes, { ...labels, resource: 'bytes' }),
+    ],
+  ),
   quotas('holdfast_quota_limit{resource}', 'gauge', 'The limits of a quota on sessions and bytes.', (quota, labels) => [
     ...sample(quota.sessionsMax, { ...labels, resource: 'sessions' }),
     ...sample(quota.sizeBytesMax, { ...labels, resource: 'bytes' }),

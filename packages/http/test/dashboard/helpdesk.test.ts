@@ -35,11 +35,12 @@ describeInBrowser("the dashboard, with a helpdesk's token", function (browser) {
         await redis.call('SESSION.CREATE', key, user, value, 'PX', 600_000, ...options);
         return key;
       };
+      await redis.del('shop:transition');
+      await logIn('shop:login:t');
       const tags = ['device:stolen', 'address:198.51.100.9', 'address:192.0.2.7'];
       await server.node.client().store(`\u00105:shop:login:d${secret()}`, '{}', { user, tags });
       await logIn('shop:login:d', 'DEVICE', markup);
       for (let count = 0; count < 3; count += 1) await logIn('shop:login:d', 'DEVICE', 'curl', 'PENDING');
-      await logIn('shop:login:t');
       const blog = await logIn('blog:login:d', 'DEVICE', 'blog');
       audited.length = 0;
 

@@ -6,6 +6,7 @@ import type { Page } from 'playwright-core';
 import { describeInBrowser } from '../../../../e2e/src/browser.ts';
 import { useRedisNode } from '../../../../test-kit/src/redis-node.ts';
 import { sleep } from '../../../../test-kit/src/waiting.ts';
+import { keysWithoutMarkers } from '../../../../test-kit/src/without-markers.ts';
 
 const firefox = 'Mozilla/5.0 (Windows NT 10.0; Win64; x64; rv:140.0) Gecko/20100101 Firefox/140.0';
 const markup = '<img src=x onerror=alert(1)>';
@@ -81,6 +82,7 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     it(`show every kind of session without an access, and end one or all, in database ${db}`, async () => {
       const user = `4${db}`;
       await createRecord(user, 'd', 'AGENT', firefox);
+      await redis.del('shop:transition');
       await createRecord(user, 't');
       await createRecord(user, 'i', 'DEVICE', markup);
       const key = await createKey(user);
@@ -134,7 +136,10 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
       await click('Log out all of these');
       await confirm('Log out');
       await see(/^0 sessions with the prefix/);
-      assert.deepEqual([await redis.dbsize(), await connections[other].dbsize()], [0, 1]);
+      assert.deepEqual(
+        [(await keysWithoutMarkers(redis)).length, (await keysWithoutMarkers(connections[other])).length],
+        [0, 1],
+      );
     });
 
     it(`say what a logout may have missed, in database ${db}`, async () => {
@@ -172,7 +177,10 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
       await page.getByRole('heading', { name: 'Delete 1,201 sessions?' }).waitFor();
       await confirm('Delete');
       await see('No matching sessions.');
-      assert.deepEqual([(await redis.keys('*')).sort(), await connections[other].dbsize()], [['queue', later], 1]);
+      assert.deepEqual(
+        [await keysWithoutMarkers(redis), (await keysWithoutMarkers(connections[other])).length],
+        [['queue', later], 1],
+      );
       assert.ok(audited.includes('delete-matching deleted=201 tool="dashboard"'));
     });
   }
@@ -221,7 +229,7 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await click('Delete all matching');
     await confirm('Delete');
     await page.getByText(/counts as milliseconds since 1970, which is 2635/).waitFor();
-    assert.equal(await connections[0].dbsize(), 1);
+    assert.equal((await keysWithoutMarkers(connections[0])).length, 1);
     await open('2099-01-03');
     await click('Delete all matching');
     await page.locator('dialog').getByText('2099-01-02T15:00:00.000Z').waitFor();
@@ -259,7 +267,7 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await click('Log out curl/8.5.0 (60 pending logins)');
     await confirm('Log out');
     await page.getByText('61 logins ended.').waitFor();
-    assert.deepEqual((await connections[5].keys('*')).sort(), spared.sort());
+    assert.deepEqual(await keysWithoutMarkers(connections[5]), spared.sort());
   });
 
   it('end one session, and not another whose ID begins alike', async () => {
@@ -268,7 +276,10 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await click('Log out s1 device');
     await confirm('Log out');
     await see(/^1 session /);
-    assert.deepEqual([await connections[0].keys('*'), audited], [['s10'], ['delete deleted=1 tool="dashboard"']]);
+    assert.deepEqual(
+      [await keysWithoutMarkers(connections[0]), audited],
+      [['s10'], ['delete deleted=1 tool="dashboard"']],
+    );
   });
 
   it("hide an import's tag, fit long names on a phone, and explain a link from another tab", async () => {

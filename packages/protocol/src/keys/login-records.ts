@@ -15,6 +15,8 @@ export const ADDRESS_TAG = 'address:';
 /** The log time at which a check last added an address follows, in milliseconds. */
 export const ADDRESS_TIME_TAG = 'address-time:';
 
+const MARKER_NAME = 'transition';
+const MARKER_BYTES_MAX = 32;
 const recordKinds = { d: 'device', i: 'impersonation', t: 'transition' } as const;
 const pendingTagPattern = /^pending:([1-9]\d{0,3})?$/;
 
@@ -40,6 +42,27 @@ export function recordsPrefixOf(applicationPrefix: string): string {
 /** The start that an application's transition records share. */
 export function transitionsPrefixOf(applicationPrefix: string): string {
   return `${recordsPrefixOf(applicationPrefix)}t`;
+}
+
+/** The key whose existence closes an application's transition. */
+export function markerOf(applicationPrefix: string): string {
+  return applicationPrefix + MARKER_NAME;
+}
+
+/**
+ * Whether FLUSHDB keeps a key, because frameworks send it to clear their caches: a login record, or a transition's marker.
+ * Packages write a marker with a plain SET, so only its value tells it from a cached item with a similar name.
+ * @param value returns the value of a string, and is called only if the name fits a marker
+ */
+export function survivesFlushdb(id: string, user: string | null, value: () => Uint8Array | undefined): boolean {
+  if (user !== null) return loginKeyOf(id) !== undefined;
+  if (!mayBeMarker(id)) return false;
+  const text = String.fromCharCode(...(value()?.subarray(0, MARKER_BYTES_MAX) ?? []));
+  return /^\d{4}-\d\d-\d\dT[\d:.+Z-]{9,20}$/.test(text) || (text === '1' && id.endsWith(`:${MARKER_NAME}`));
+}
+
+export function mayBeMarker(id: string, sizeBytes = 0): boolean {
+  return sizeBytes <= MARKER_BYTES_MAX && id.endsWith(MARKER_NAME);
 }
 
 /** Undefined if this is not the ID or key of a login record. */

@@ -3,6 +3,7 @@
  * PUBLISH and PUBSUB. Standalone database commands work in batches (`databases.ts`), so they can handle large databases.
  */
 import { crc32 } from 'node:zlib';
+import { survivesFlushdb } from '@holdfast/protocol';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { ok, type Reply, ReplyError, Status, VerbatimText } from '../protocol/reply.ts';
 import { keyOf } from '../values/ids.ts';
@@ -18,7 +19,7 @@ import { refusedSessionCommands } from './sessions/index.ts';
 
 function idsMatching(
   keyspace: Keyspace,
-  { requester, command, database }: Call,
+  { requester, command, database }: Pick<Call, 'requester' | 'command' | 'database'>,
   pattern = everything.pattern,
 ): string[] {
   requireDatabase(requester, command.name, database);
@@ -97,10 +98,17 @@ function isNewFlush(keyspace: Keyspace, { requester: { principal }, command, dat
 function flush(keyspace: Keyspace, call: Call): Reply {
   const { requester, command, database } = call;
   checkFlush(call.args);
-  const isAll = command.name === 'flushall' && requester.principal.scope === undefined;
-  const ids = isAll ? keyspace.list({ name: 'all', prefixes: [''], matches: () => true }) : idsMatching(keyspace, call);
-  if (isNewFlush(keyspace, call)) audit(requester, command.name, isAll ? undefined : `db=${database}`);
-  for (const id of ids) keyspace.delete(id, 'flush');
+  const isAll = command.name === 'flushall';
+  const db = isAll ? requester.principal.scope?.db : database;
+  const ids =
+    db === undefined
+      ? keyspace.list({ name: 'all', prefixes: [''], matches: () => true })
+      : idsMatching(keyspace, { requester, command, database: db });
+  if (isNewFlush(keyspace, call)) audit(requester, command.name, db === undefined ? undefined : `db=${db}`);
+  for (const id of ids) {
+    const value = () => (keyspace.typeOf(id) === 'string' ? keyspace.string(id) : undefined);
+    if (isAll || !survivesFlushdb(id, keyspace.userOf(id), value)) keyspace.delete(id, 'flush');
+  }
   keyspace.noteFlush(flushCommand(requester, isAll ? 'all' : database));
   return ok;
 }

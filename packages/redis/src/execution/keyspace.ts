@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Requester } from '@holdfast/frontend';
 import type { ChangeCause, FlushCommand, MemberChange, StateView } from '@holdfast/protocol';
 import { collectionPageBytes, IdMap, limits, memberChangeBytes } from '@holdfast/protocol';
@@ -129,6 +130,10 @@ export class Keyspace {
     if (value instanceof PagedValue) return value.collection.kind;
     if (value instanceof EncodedValue) return typeOf(value.data);
     return value instanceof Map ? 'hash' : value instanceof Set ? 'set' : 'string';
+  }
+
+  userOf(id: string): string | null {
+    return (this.has(id) ? this.#labelsOf(this.#key(id))?.user : null) ?? null;
   }
 
   /** The value's size as MessagePack, or an upper bound for a stream. */
@@ -268,7 +273,7 @@ export class Keyspace {
   noteFlush(flush: FlushCommand): void {
     if (!this.view.leader?.recordsMisses) return;
     const others = this.flushes?.filter(
-      ({ scope }) => scope?.db !== flush.scope?.db || scope?.prefix !== flush.scope?.prefix,
+      ({ scope, database }) => database !== flush.database || !isDeepStrictEqual(scope, flush.scope),
     );
     this.flushes = [...(others ?? []), flush];
   }

@@ -8,7 +8,7 @@
  * Deleting an existing session leaves a tombstone. If the session was absent, a "missed deletion" is recorded instead.
  * It covers an ID, a user's sessions or a whole database, within the scope of the client that deleted them.
  */
-import { isInScope, sinceVersion } from '@holdfast/protocol';
+import { isInScope, sinceVersion, survivesFlushdb } from '@holdfast/protocol';
 import type { Context } from '../commands/context.ts';
 import { LazyRecords } from '../records/lazy-records.ts';
 import { isLive } from '../records/session-record.ts';
@@ -75,7 +75,10 @@ export class MergeRule {
     const counts = (deletion: MissedDeletion): boolean => this.#counts(deletion, session);
     const spares = (deletion: Deletion): boolean => this.#hasSurvived(session, deletion);
     this.#flushes ??= misses.ofMany(null);
-    let found: Deletion | undefined = misses.ofId(id).find(counts) ?? this.#flushes.find(counts);
+    // A marker is short text, whose MessagePack header has one byte.
+    const isFlushed = (flush: MissedDeletion): boolean =>
+      counts(flush) && !(flush.isLogin && survivesFlushdb(id, user, () => session.data.subarray(1)));
+    let found: Deletion | undefined = misses.ofId(id).find(counts) ?? this.#flushes.find(isFlushed);
     if (user !== null) {
       found ??= misses.ofMany(user).find((deletion) => counts(deletion) && !(deletion.isLogin && spares(deletion)));
       const marked = marks.revocationsOf(id, user, this.#timeMs);

@@ -40,7 +40,10 @@ export interface Reach {
   /** The keys that the deleting client may access. Null if unrestricted. */
   readonly scope: Scope | null;
   readonly prefix: string;
-  /** Whether a login with a limit of one session caused the deletion. The session that logged in is then spared. */
+  /**
+   * Whether a login with a limit of one session caused the deletion. The session that logged in is then spared. For a flush,
+   * whether it spares login records.
+   */
   readonly isLogin: boolean;
 }
 

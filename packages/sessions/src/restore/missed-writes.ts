@@ -9,6 +9,7 @@ import {
   definitionOfWrite,
   type Scope,
   scopeOfCommand,
+  sinceVersion,
   type TxnAnswer,
 } from '@holdfast/protocol';
 import { type Context, peekLive } from '../commands/context.ts';
@@ -48,8 +49,10 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
     staged?.recheck(id);
   }
   if (!reply.ok) return;
-  if (command.type === 'flush' && misses.addMany(null, { scope: command.scope, prefix: '', isLogin: false }))
-    staged?.recheckAll();
+  if (command.type === 'flush') {
+    const isLogin = command.sparesLogins === true && state.version >= sinceVersion.flushSparesLogins;
+    if (misses.addMany(null, { scope: command.scope, prefix: '', isLogin })) staged?.recheckAll();
+  }
   for (const { user, ...reach } of (branch || [command]).flatMap((each) => reachesOf(each, scope, reply.answer)))
     if (misses.addMany(user, reach)) staged?.recheckUser(user, work);
 }

@@ -16,12 +16,23 @@ import { userWriteOf } from './user-commands.ts';
 export type Deletion =
   | { readonly id: string }
   /** Deletes a user's sessions, or everyone's (FLUSHDB, FLUSHALL) if `user` is absent. */
-  | { readonly user?: string; readonly prefix: string; readonly scope: Scope | undefined };
+  | {
+      readonly user?: string;
+      readonly prefix: string;
+      readonly scope: Scope | undefined;
+      readonly isFlushdb?: boolean;
+    };
 
 export function covers(deletion: Deletion, id: string, session: Session): boolean {
   if ('id' in deletion) return deletion.id === id;
   const { user = session.user, prefix, scope } = deletion;
+  if (deletion.isFlushdb && isLoginData(id, session)) return false;
   return user === session.user && id.startsWith(prefix) && isWithin(scope, id);
+}
+
+/** The simulated clients write no marker, so each key with that name is the server's. */
+function isLoginData(id: string, { user }: Session): boolean {
+  return user === null ? id.endsWith(':transition') : /login:[dit][0-9a-f]{31}$/.test(id);
 }
 
 /** The deletions that `result` acknowledges. `result` is undefined if the request failed with NOT_FOUND. */
@@ -55,7 +66,8 @@ export function flushesIn(unit: Unit): Deletion[] {
 
 function flushBy({ principal, database }: Unit, name: string): Deletion[] {
   if (name !== 'flushall' && name !== 'flushdb') return [];
-  return [{ prefix: '', scope: principal.scope ?? (name === 'flushdb' ? { db: database, prefix: '' } : undefined) }];
+  const isFlushdb = name === 'flushdb';
+  return [{ prefix: '', scope: principal.scope ?? (isFlushdb ? { db: database, prefix: '' } : undefined), isFlushdb }];
 }
 
 /**

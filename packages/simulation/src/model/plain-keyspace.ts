@@ -98,6 +98,10 @@ export class PlainKeyspace {
     return this.#get(id)?.value.type;
   }
 
+  userOf(id: string): string | null {
+    return this.#get(id)?.user ?? null;
+  }
+
   valueBytes(id: string): number | undefined {
     return this.has(id) ? 1 : undefined;
   }

@@ -49,6 +49,7 @@ export const service = {
   clock: { monotonicMs: () => 0 },
   meter: { countLookup: () => {}, unsupported: { add: () => false } },
   audit: { action: () => {} },
+  state: { committed: () => ({ version: 0 }) },
   refuse: () => ({ message: '' }),
 } as unknown as RequestService;
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from urllib.parse import parse_qs, urlsplit
-
 from django.conf import settings
 from django.contrib.sessions.backends import cache, cached_db
 from django.core import checks
@@ -42,28 +40,3 @@ def check_cache(**_: object) -> list[checks.CheckMessage]:
         id="holdfast_logins.W001",
     )
     return [warning]
-
-
-def _database_of(url: object) -> tuple[object, ...] | None:
-    if not isinstance(url, str) or not url.startswith(("redis://", "rediss://")):
-        return None
-    try:
-        parts = urlsplit(url)
-        return parts.hostname, parts.port or 6379, parse_qs(parts.query).get("db", [parts.path.strip("/") or "0"])[0]
-    except ValueError:
-        return None
-
-
-def check_database(**_: object) -> list[checks.CheckMessage]:
-    database = _database_of(option("URL"))
-    # Clearing the only store of the sessions logs everybody out anyway.
-    sessions_alias = settings.SESSION_CACHE_ALIAS if option("ENGINE") == cache.__name__ else None
-    return [
-        checks.Warning(
-            f"The login records are in the database of the cache {alias!r}, so clearing it logs everybody out.",
-            hint=f'Give that cache or {SETTING}["URL"] another database. Moving the records logs everybody out once.',
-            id="holdfast_logins.W003",
-        )
-        for alias, config in settings.CACHES.items()
-        if database and alias != sessions_alias and _database_of(config.get("LOCATION")) == database
-    ]

@@ -1,7 +1,7 @@
 from django.apps import AppConfig
 from django.core import checks
 
-from ._checks import check_cache, check_database, check_settings
+from ._checks import check_cache, check_settings
 from ._context import follow_requests
 from ._tenants import refuse_unknown_tenants
 
@@ -17,6 +17,5 @@ class HoldfastLoginsConfig(AppConfig):
         refuse_unknown_tenants()
         follow_requests()
         watch_accounts()
-        checks.register(check_database, checks.Tags.caches)
         checks.register(check_settings, checks.Tags.security)
         checks.register(check_cache, checks.Tags.caches)

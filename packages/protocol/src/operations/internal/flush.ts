@@ -1,4 +1,4 @@
-import { integer, members, nestedOrNull, request, response, text } from '../../bytes/parts.ts';
+import { boolean, integer, members, nestedOrNull, request, response, text, trailing } from '../../bytes/parts.ts';
 import { sinceVersion } from '../../machine-versions.ts';
 import { maintenance, systemWrite } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
@@ -8,6 +8,10 @@ export interface FlushCommand {
   readonly type: 'flush';
   /** Null for all databases. */
   readonly scope: Scope | null;
+  /** Set for a FLUSHDB. Since state machine version 11. */
+  readonly sparesLogins?: boolean | undefined;
+  /** Not encoded: the database of a FLUSHDB, which a proxy sends to its node. */
+  readonly database?: number | undefined;
 }
 
 export const flush = systemWrite({
@@ -16,6 +20,9 @@ export const flush = systemWrite({
   since: sinceVersion.mergeRule,
   changedIdsOf: () => [],
   ...maintenance,
-  request: request<FlushCommand>('flush', { scope: nestedOrNull(members<Scope>({ prefix: text, db: integer })) }),
+  request: request<Omit<FlushCommand, 'database'>>('flush', {
+    scope: nestedOrNull(members<Scope>({ prefix: text, db: integer })),
+    sparesLogins: trailing(boolean),
+  }),
   answer: response<Record<never, never>>({}),
 });

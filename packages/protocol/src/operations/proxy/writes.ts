@@ -52,7 +52,7 @@ export interface RedisFlushCommand {
 /** Precedes the `redis-flush` batches, so that a restore in progress does not bring the keys back. It deletes nothing. */
 export interface RedisBeginFlushCommand {
   readonly type: 'redis-begin-flush';
-  /** Null for all databases. The node limits the flush to keys that the caller may access. */
+  /** Null for FLUSHALL. The node limits the flush to keys that the caller may access. */
   readonly database: number | null;
 }
 

@@ -2,7 +2,7 @@
 import { Refusal } from '../../execution/interruptions.ts';
 import { type KeyCommand, readsKey } from '../call.ts';
 import type { DatabaseCommand } from '../definition.ts';
-import { check } from './login-checks.ts';
+import { check, checkEarly } from './login-checks.ts';
 import { create, end, rename } from './login-records.ts';
 import { deleteUser, list, replyIfUnchanged, setUser } from './users.ts';
 
@@ -10,7 +10,7 @@ const shared = { kind: 'database', access: 'write', isShared: true } as const;
 
 export const sessionCommands: readonly DatabaseCommand[] = [
   { ...shared, name: 'session.create', arity: -4, run: create },
-  { ...shared, name: 'session.check', arity: -3, runEarly: check, run: check },
+  { ...shared, name: 'session.check', arity: -3, runEarly: checkEarly, run: check },
   { ...shared, name: 'session.end', arity: -2, run: end },
   { kind: 'database', name: 'session.rename', access: 'write', arity: 4, run: rename },
   { ...shared, name: 'session.setuser', arity: -3, runEarly: replyIfUnchanged, run: setUser },

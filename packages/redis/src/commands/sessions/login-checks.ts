@@ -1,6 +1,6 @@
 /** SESSION.CHECK, which every logged-in request sends. Most checks are one read, and most of the others reply before they write. */
 import { Threshold } from '@holdfast/base';
-import { type Answers, loginStateOf, type SessionMetadata } from '@holdfast/protocol';
+import { type Answers, loginKeyOf, loginStateOf, pendingLimitIn, type SessionMetadata } from '@holdfast/protocol';
 import { type Reply, ReplyError } from '../../protocol/reply.ts';
 import type { Database } from '../definition.ts';
 import { addressIn, recordAddress } from './addresses.ts';
@@ -8,6 +8,7 @@ import { durationIn, failAsRead, idIn, ignoreFailure, optionsIn, userIn } from '
 import { writeInBackground } from './background-writes.ts';
 import { promote } from './login-limits.ts';
 import { readTouchDue } from './touch-due.ts';
+import { closeTransition } from './transitions.ts';
 
 /** A check restarts the TTL once that moves the expiry by this share of the TTL, or by `slideMs`. */
 const SLIDE_SHARE = 0.01;
@@ -21,7 +22,16 @@ const safeMs = new Threshold('redis.loginSafeMs', 30_000, [1, 1_000]);
 
 const noOptions: ReadonlyMap<string, Buffer> = new Map();
 
-export async function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
+/** Leaves a pending record to `check`, because its limit must see the earlier commands' effects on other records. */
+export function checkEarly(database: Database, args: readonly Buffer[]): Promise<Reply | undefined> {
+  return checkRecord(database, args, true);
+}
+
+export function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  return checkRecord(database, args, false) as Promise<Reply>;
+}
+
+async function checkRecord(database: Database, args: readonly Buffer[], isEarly: boolean): Promise<Reply | undefined> {
   const { requester } = database;
   const id = idIn(args[1], database, 'session.check');
   const user = userIn(args[2]);
@@ -32,11 +42,14 @@ export async function check(database: Database, args: readonly Buffer[]): Promis
   // A live record's expiry never moves by its whole TTL.
   const skipBelow = keepsExpiry ? 1 : NEAR_EXPIRY_SHARE;
   const found = await readTouchDue(requester, { type: 'touch-due', id, ttlMs, skipBelow, user }).catch(failAsRead);
+  const key = loginKeyOf(id);
+  if (key !== undefined) void closeTransition(requester, key.applicationPrefix);
   if (found?.metadata.user !== user) return 0;
   // If one of these writes fails, the login was valid when it was read, and the next check tries again.
   const { tags } = found.metadata;
   // A check with PX may come from the request that logged in, so it does not show that the login has come back.
   if (ttlMs === null && loginStateOf(id, tags) === 'pending') {
+    if (isEarly && pendingLimitIn(tags) !== undefined) return undefined;
     database.noteWrite();
     if ((await promote(requester, { id, user, keepsExpiry }, tags).catch(ignoreFailure)) === false) return 0;
   } else if (!keepsExpiry && (found.isDue || isSlideDue(found.metadata))) {

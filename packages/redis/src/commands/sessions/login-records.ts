@@ -11,6 +11,7 @@ import {
   loginKeyOf,
   loginStateOf,
   MACHINE_TAG,
+  markerOf,
   PENDING_TAG,
   type RequestOf,
   type SessionMetadata,
@@ -37,10 +38,15 @@ import {
   userIn,
 } from './arguments.ts';
 import { deviceTags, labelOfAgent } from './device-tags.ts';
-import { applyLimit, boundNonDevices, evictionsPerWrite, fewRecordsOf, stateOf, surplusAmong } from './login-limits.ts';
+import { applyLimit, evictionsPerWrite, fewRecordsOf, stateOf, surplusAmong } from './login-limits.ts';
+import { boundNonDevices } from './non-devices.ts';
+import { closeTransition } from './transitions.ts';
 
 /** How often a login chooses the records to evict, while other logins of its user keep taking the free place. */
 const evictionAttempts = new Threshold('redis.loginEvictionAttempts', 4, [1, 2]);
+
+const TRANSITION_CLOSED =
+  'ERR the transition is closed, because it has run or the application has used login records: a transition record could now revive a login that has ended, so let the remaining users log in again';
 
 type Options = ReadonlyMap<string, Buffer>;
 type Store = RequestOf<'store'> & { readonly user: string };
@@ -61,6 +67,8 @@ export async function create(database: Database, args: readonly Buffer[]): Promi
   const { requester } = database;
   const store = storeIn(database, args);
   const { id, user } = store;
+  const key = loginKeyOf(id);
+  const closed = key && key.kind !== 'transition' ? closeTransition(requester, key.applicationPrefix) : undefined;
   database.noteWrite();
   for (let attempt = 1; ; attempt += 1) {
     try {
@@ -74,6 +82,7 @@ export async function create(database: Database, args: readonly Buffer[]): Promi
       throw new ReplyError('ERR the key exists without this user, and nothing was written: use a new key');
     }
   }
+  await closed;
   // The login is recorded, and the next one tries again.
   if (loginStateOf(id, store.tags) !== undefined) await boundNonDevices(requester, id, user).catch(ignoreFailure);
   return ok;
@@ -144,7 +153,11 @@ async function storeWithinLimit(requester: Requester, store: Store, isLastAttemp
   const whenFull = isLastAttempt ? 'drop-oldest' : 'reject';
   const userLimit = limit && ids ? ({ ...limit, whenFull } as const) : null;
   const deletions = ids?.length ? [{ type: 'delete', ids } as const] : [];
-  await requester.execute({ type: 'txn', guards: [], thenDo: [...deletions, { ...store, userLimit }], elseDo: [] });
+  const key = loginKeyOf(id);
+  const guards = key?.kind === 'transition' ? [{ type: 'absent', id: markerOf(key.applicationPrefix) } as const] : [];
+  const thenDo = [...deletions, { ...store, userLimit }];
+  const { succeeded } = await requester.execute<'txn'>({ type: 'txn', guards, thenDo, elseDo: [] });
+  if (!succeeded) throw new ReplyError(TRANSITION_CLOSED);
   if (ids === undefined) await applyLimit(requester, { id, user, limit, wasPending: false }).catch(failAfterCreation);
 }
 

@@ -21,6 +21,7 @@ import { SYNTAX_ERROR } from '../expiry-options.ts';
 import { failAfter } from '../many-keys.ts';
 import { requireKeys } from '../permissions.ts';
 import { failAsRead, failWithHint, idIn, optionsIn, reasonIn, sessionsIn, textIn } from './arguments.ts';
+import { closeTransition } from './transitions.ts';
 
 /** Bound the reply of SESSION.LIST. */
 const LISTED_MAX = 100_000;
@@ -130,8 +131,12 @@ export async function deleteUser(database: Database, args: readonly Buffer[]): P
   const exceptId = kept === undefined ? null : idOf(number, kept);
   const command: RequestOf<'revoke-keys'> = { type: 'revoke-keys', user, ...scope, exceptId };
   const reason = reasonIn(options);
+  const [, applicationPrefix] = /^(.*)login:$/s.exec(scope.prefix) ?? [];
+  const closed =
+    applicationPrefix === undefined ? undefined : closeTransition(requester, prefixOf(number) + applicationPrefix);
   database.noteWrite();
   const { deleted, left } = await requester.execute<'revoke-keys'>(command, reason).catch(failWithHint);
+  await closed;
   if (left === 0) return deleted;
   return deleted + (await deleteUnindexed(requester, user, scope, exceptId, reason).catch(failAfter(deleted)));
 }
