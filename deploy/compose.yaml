@@ -28,7 +28,6 @@ x-node: &node # No shared image name: parallel builds would race for the tag.
 
 x-environment: &environment
   HOLDFAST_TOKEN_FILE: /run/secrets/token
-  HOLDFAST_AUTH: always
   HOLDFAST_JOIN: n1:7400,n2:7400,n3:7400
   HOLDFAST_EXPECT: 3
   HOLDFAST_REPLACE_LOST: "true"

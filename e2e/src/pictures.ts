@@ -51,7 +51,8 @@ try {
       if (views % 5 === 0) save(views % 50 === 0 ? SESSIONS + views : id).catch(() => {});
     }
   }, 5).unref();
-  const page = await browser.newPage({ viewport: { width: 1_280, height: 600 } });
+  const httpCredentials = { username: 'root', password: rootSecret };
+  const page = await browser.newPage({ viewport: { width: 1_280, height: 600 }, httpCredentials });
   const take = async (name: string, heading: string): Promise<void> => {
     await page.getByRole('heading', { name: heading }).first().waitFor();
     await page.screenshot({ path: picturePath(name), fullPage: true });

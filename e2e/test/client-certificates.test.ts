@@ -52,7 +52,7 @@ describe('client certificates', function () {
     const redis = [...tls('redis'), '--redis-idle-timeout', '5m'];
     node = new Program([
       ...[process.execPath, command, 'start', '--data', file('data'), '--listen', `${host}:${ports.native}`],
-      ...['--token-file', file('password'), '--auth', 'always', '--http', `${host}:${ports.http}`, ...tls('http')],
+      ...['--token-file', file('password'), '--http', `${host}:${ports.http}`, ...tls('http')],
       ...['--redis', `${host}:${ports.node}`, '--redis-sentinel', `${host}:${ports.sentinel}`, ...redis],
     ]);
     await node.printed(/^ready /m, 60_000);

@@ -42,11 +42,12 @@ describe("the runbooks for users' sessions", function () {
   before(async () => {
     cluster = await ClusterProcess.start(0);
     const tokenFile = join(cluster.directory, 'root');
-    writeFileSync(tokenFile, randomBytes(32).toString('hex'), { mode: 0o600 });
+    const secret = randomBytes(32).toString('hex');
+    writeFileSync(tokenFile, secret, { mode: 0o600 });
     node = await cluster.add(['--token-file', tokenFile]);
     proxy = await ProxyProcess.start(cluster.addresses);
-    root = new Client({ nodes: cluster.addresses, timeoutMs: 60_000 });
-    const token = await cluster.run('token', 'create', 'on-call', '--role', 'app');
+    root = new Client({ nodes: cluster.addresses, token: secret, timeoutMs: 60_000 });
+    const token = await cluster.run('token', 'create', 'on-call', '--role', 'app', '--token-file', tokenFile);
     writeFileSync(join(cluster.directory, 'on-call'), token, { mode: 0o600 });
   });
   after(async () => {
@@ -61,7 +62,7 @@ describe("the runbooks for users' sessions", function () {
       let redis: Redis;
 
       before(async () => {
-        const scope = ['--prefix', 'shop:', '--db', `${db}`];
+        const scope = ['--prefix', 'shop:', '--db', `${db}`, '--token-file', join(cluster.directory, 'root')];
         const token = await cluster.run('token', 'create', `shop${db}`, '--role', 'app', ...scope);
         url = `redis://:${token.trim()}@${proxy.address}/${db}`;
         redis = new Redis(url).on('error', () => {});

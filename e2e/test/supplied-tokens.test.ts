@@ -20,7 +20,7 @@ describe('a token that the operator supplies', function () {
   before(async () => {
     cluster = await ClusterProcess.start(0);
     secret = await fileWith('s'.repeat(64));
-    await cluster.add(['--token-file', secret, '--auth', 'always']);
+    await cluster.add(['--token-file', secret]);
   });
   after(() => cluster[Symbol.asyncDispose]());
 

@@ -7,7 +7,7 @@ import { Client } from '@holdfast/client';
 import { type NodeConfig, type RunningNode, startNode } from '../../packages/node/src/index.ts';
 import { DelayLine } from './delay-line.ts';
 
-type Settings = Pick<NodeConfig, 'token' | 'auth' | 'staleReadGraceMs'>;
+type Settings = Pick<NodeConfig, 'token' | 'staleReadGraceMs'>;
 
 export class LocalCluster implements AsyncDisposable {
   readonly nodes: RunningNode[] = [];

@@ -41,6 +41,8 @@ async function start(
       ...['--redis', redisAddresses[index] ?? ''],
       ...members.flatMap((member) => ['--join', member.node.address]),
       ...flags,
+      // Only the measured clients use a token.
+      ...(flags.includes('--token-file') ? ['--auth', 'remote'] : []),
     ];
     members.push({ node, start: () => node.start(all, program) });
     scene.servers.push(node);

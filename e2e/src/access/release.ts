@@ -15,7 +15,7 @@ export async function checkRelease(clone: string): Promise<string> {
   await old.process.stop();
   const upgraded = new NodeProcess('n1', old.process.dataDirectory, []);
   cluster.processes.nodes.push(upgraded);
-  await upgraded.start(['--token-file', old.tokenFile, '--http', 'none', '--auth', 'always']);
+  await upgraded.start(['--token-file', old.tokenFile, '--http', 'none']);
   assert.equal((await holdfast(['get', 'a', ...secured], { through })).stdout.trim(), '1');
   assert.equal((await holdfast(['get', 'a', '--node', upgraded.address], { through })).code, 7);
   await cluster.createToken('late');

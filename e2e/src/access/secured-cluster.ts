@@ -49,7 +49,7 @@ export class SecuredCluster implements AsyncDisposable {
     return secret;
   }
 
-  async add(flags: readonly string[] = ['--auth', 'always'], through: readonly string[] = []): Promise<void> {
+  async add(flags: readonly string[] = [], through: readonly string[] = []): Promise<void> {
     const tokenFile = join(this.directory, `token${this.nodes.length}`);
     await writeFile(tokenFile, this.root, { mode: 0o600 });
     const [httpPort, redisPort] = [await freePort(), await freePort()];

@@ -74,7 +74,7 @@ export class HoldfastDeployment extends Deployment {
     const settings = readFromClone('deploy/holdfast.env').replaceAll(/^#(?=HOLDFAST_REDIS(_SENTINEL)?=)/gm, '');
     const variables = replaced(settings, this.replacements).match(/^\w.*/gm) ?? [];
     const node = ['--name', name, '--data', name, '--listen', '0.0.0.0:7400', '--advertise', `${address}:7400`];
-    const start = [process.execPath, command, 'start', ...node, '--token-file', this.#tokenFile, '--auth', 'always'];
+    const start = [process.execPath, command, 'start', ...node, '--token-file', this.#tokenFile];
     return [
       ['env', this.#clocks?.variable ?? assert.fail(), ...variables, ...start, '--max-memory', `${nodeMemoryMiB}M`],
     ];

@@ -59,7 +59,7 @@ export async function proveProxyFailover(rounds: number): Promise<void> {
   await using cluster = await ClusterProcess.start(0);
   const [secret, tokenFile] = [randomBytes(32).toString('hex'), join(cluster.directory, 'secret')];
   await writeFile(tokenFile, secret, { mode: 0o600 });
-  while (cluster.nodes.length < 3) await cluster.add(['--token-file', tokenFile, '--auth', 'always']);
+  while (cluster.nodes.length < 3) await cluster.add(['--token-file', tokenFile]);
   const token = (await cluster.run('token', 'create', 'web', '--role', 'app', '--token-file', tokenFile)).trim();
   const connectTo = async ({ port }: ProxyProcess): Promise<RespClient> => {
     const redis = new RespClient(port);

@@ -43,7 +43,7 @@ class Site implements AsyncDisposable {
     const tokenFile = join(site.host.settings, 'token');
     await writeFile(tokenFile, rootSecret, { mode: 0o600 });
     await site.host.configure(bucketSettings('127.0.0.1:9000'));
-    const flags = ['--join', addresses.join(), '--expect', '3', '--token-file', tokenFile, '--auth', 'always'];
+    const flags = ['--join', addresses.join(), '--expect', '3', '--token-file', tokenFile];
     await Promise.all(
       site.#nodes.map((node, index) => node.start(['--name', node.name, '--listen', `${addresses[index]}`, ...flags])),
     );

@@ -30,11 +30,11 @@ interface Site {
 
 export async function proveOutage(lengthS: number): Promise<void> {
   await using cluster = await SecuredCluster.create();
-  await cluster.add(['--auth', 'always', '--stale-read-grace', `${lengthS + 600}s`]);
+  await cluster.add(['--stale-read-grace', `${lengthS + 600}s`]);
   await cluster.add();
   await cluster.add();
   const restart = (node: NodeProcess): Promise<void> =>
-    node.start(['--auth', 'always', '--token-file', cluster.last.tokenFile]);
+    node.start(['--token-file', cluster.last.tokenFile]);
   await checkFullOutage(cluster.processes, await cluster.createToken('all'), lengthS / 3);
   await checkModes(cluster, lengthS, restart);
   await checkUnconfirmedTokens(cluster, restart);

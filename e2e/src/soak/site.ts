@@ -60,7 +60,8 @@ export async function withSite<T>(options: SiteOptions, work: (site: Site) => Pr
   const [secret, backupDirectory] = [join(cluster.directory, 'secret'), join(cluster.directory, 'backups')];
   await writeFile(secret, randomBytes(32).toString('hex'), { mode: 0o600 });
   const flags = [
-    ...['--token-file', secret, '--cleanup-interval', `${options.cleanupIntervalMs}ms`],
+    // The applications have a token. The test's own commands and measurements have none.
+    ...['--token-file', secret, '--auth', 'remote', '--cleanup-interval', `${options.cleanupIntervalMs}ms`],
     ...['--backup-dir', backupDirectory, '--backup-every', `${options.backupEveryMs}ms`],
     ...['--backup-keep', `${BACKUPS_KEPT}`, '--election-timeout', `${options.electionTimeoutMs}ms`],
     ...['--history-size', options.historySize],

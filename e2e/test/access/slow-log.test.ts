@@ -95,10 +95,9 @@ describe('the slow log', function () {
       (overview.tokens?.length ?? 0) < 3
     );
     assert.match(JSON.stringify(overview.verdict), new RegExp(`CPU.*script ${sha} .*token shop`));
-    // A proxy on the node's host has a connection without a token.
     assert.equal(
       overview.clients?.some(({ token }) => token === 'local'),
-      isThroughProxy,
+      false,
       'AUTH counts for the token that it presents',
     );
     const traffic = overview.clients?.find(({ token }) => token === 'shop');

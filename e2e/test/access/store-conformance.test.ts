@@ -16,7 +16,7 @@ describe('stores with a prefix token, on a cluster that demands one', () => {
 
   before(async () => {
     const secret = randomBytes(32);
-    cluster = await LocalCluster.start(3, { token: secret, auth: 'always', staleReadGraceMs: 60_000 });
+    cluster = await LocalCluster.start(3, { token: secret, staleReadGraceMs: 60_000 });
     await using root = new Client({ nodes: cluster.addresses, token: secret, timeoutMs: 30_000 });
     for (const name of Object.keys(adapterStores)) {
       const token = formatToken(name, randomBytes(32));

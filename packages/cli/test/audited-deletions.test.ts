@@ -12,6 +12,7 @@ describe('the audit log of deletions', () => {
   let lines: string[] = [];
   const server = useRedisNode({
     token: randomBytes(32),
+    auth: 'remote',
     http: { listen: '127.0.0.1:0' },
     log(_level, _message, fields) {
       if (fields?.audit === 'action')

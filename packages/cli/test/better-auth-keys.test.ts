@@ -13,7 +13,7 @@ const sessionOf = (token: string, userId: string): string => JSON.stringify({ se
 
 describe('a deletion by user beside the keys of Better Auth', function () {
   this.timeout(60_000);
-  const server = useRedisNode({ token: randomBytes(32) });
+  const server = useRedisNode({ token: randomBytes(32), auth: 'remote' });
   const directory = useTemporaryDirectory();
   const [redis, second] = [server.connect(), server.connect({ db: 2 })];
   const run = (line: string, io = connectedIo()) => io.run([...line.split(' '), '--node', server.node.address]);

@@ -12,6 +12,7 @@ describe('session commands in Redis databases', () => {
   const refusals: string[] = [];
   const server = useRedisNode({
     token: randomBytes(32),
+    auth: 'remote',
     log: (_level, message, fields) => void (fields?.audit === 'refusal' && refusals.push(message)),
   });
   const connections = { 0: server.connect(), 5: server.connect({ db: 5 }) };

@@ -13,6 +13,7 @@ describe('what an operator is told about deletions', () => {
   const refusals: string[] = [];
   const server = useRedisNode({
     token: randomBytes(32),
+    auth: 'remote',
     log: (_level, message, fields) => void (fields?.audit === 'refusal' && refusals.push(message)),
   });
   const directory = useTemporaryDirectory();

@@ -146,8 +146,9 @@ describe('import and export against a node', () => {
   });
 
   it('exports the scope of a read token, and never less than it was asked for', async () => {
-    await using server = await startRedisNode({ token: Buffer.from(randomBytes(32).toString('hex')) });
-    const admin = t.target.duplicate({ port: server.port, db: 2 });
+    const password = randomBytes(32).toString('hex');
+    await using server = await startRedisNode({ token: Buffer.from(password) });
+    const admin = t.target.duplicate({ port: server.port, db: 2, password });
     await admin
       .mset('app:a', '1', Buffer.from('app:\xff', 'latin1'), '2', 'other', '3')
       .finally(() => admin.disconnect());

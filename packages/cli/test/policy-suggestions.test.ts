@@ -74,7 +74,7 @@ describe('policy suggestions', () => {
 });
 
 describe('advice on Redis applications', () => {
-  const server = useRedisNode({ token: randomBytes(32) });
+  const server = useRedisNode({ token: randomBytes(32), auth: 'remote' });
   const redis = server.connect();
   const second = server.connect({ db: 2 });
   const run = (line: string) =>

@@ -16,12 +16,12 @@ describe('health checks', () => {
       checkOf('quorum', {}, {}, down(9_000)).findings.map(({ command }) => command),
       [null, null],
     );
-    const info = { authAlways: true, rootSecretFingerprints: ['a'], encryptedAtRest: true };
+    const info = { rootSecretFingerprints: ['a'], encryptedAtRest: true };
     const { checks } = judge({ ...clusterOf([]), nodes: [node('n1', { info, backupEveryMs: 1_000 })] });
     assert.deepEqual(
       checks.flatMap(({ findings }) => findings.flatMap(({ command }) => command ?? [])),
       [
-        'holdfast start --data DIR --join n1:7400 --token-file FILE --auth always --encryption-key-file KEYS',
+        'holdfast start --data DIR --join n1:7400 --token-file FILE --encryption-key-file KEYS',
         'holdfast backup create DIR --encryption-key-file KEYS',
       ],
     );

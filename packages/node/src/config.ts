@@ -38,7 +38,10 @@ export interface NodeConfig {
   readonly token?: Uint8Array | undefined;
   /** A second root secret, accepted during a rotation. */
   readonly nextToken?: Uint8Array | undefined;
-  /** Which clients must authenticate: `remote` (default) exempts loopback connections, `always` does not. */
+  /**
+   * Which clients must authenticate. With `remote`, connections from loopback have all rights without a token. Default:
+   * `always` if `token` is set, and otherwise `remote`.
+   */
   readonly auth?: 'remote' | 'always' | undefined;
   /**
    * After 10 seconds without a quorum, a node stops accepting access tokens, except monitor tokens. For this much

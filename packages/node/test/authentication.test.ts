@@ -1,17 +1,22 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { splitHostPort } from '@holdfast/base';
 import { Client, type ClientOptions } from '@holdfast/client';
-import { formatToken, type TokenInfo, verifierOf } from '@holdfast/protocol';
+import { formatToken, hintFor, type RequestError, type TokenInfo, verifierOf } from '@holdfast/protocol';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
+import { startProxy } from '../../proxy/src/index.ts';
 import { bytes } from '../../replica/test/messages.ts';
 
 const root = Buffer.from(randomBytes(32).toString('hex'));
 const refused = { code: 'NOT_AUTHORISED' };
 
 describe('authentication on every listener', () => {
-  /** The leader trusts local callers; the other member runs with `--auth always`. */
+  /** The leader runs with `--auth remote`; the other member has only the root secret. */
   let trusting: RedisNode;
   let strict: RedisNode;
   let sentinelPort: number;
@@ -23,8 +28,8 @@ describe('authentication on every listener', () => {
     const shared = { token: root, http: {}, log: (...entry: unknown[]) => void logged.push(JSON.stringify(entry)) };
     sentinelPort = await freePort();
     const redis = { listen: '127.0.0.1:0', sentinel: `127.0.0.1:${sentinelPort}` };
-    trusting = await startRedisNode(shared);
-    strict = await startRedisNode({ ...shared, redis, auth: 'always', join: [trusting.node.address] });
+    trusting = await startRedisNode({ ...shared, auth: 'remote' });
+    strict = await startRedisNode({ ...shared, redis, join: [trusting.node.address] });
     admin = strict.node.client();
   });
   afterEach(() => Promise.all(opened.splice(0).map((one) => one.close())));
@@ -51,15 +56,36 @@ describe('authentication on every listener', () => {
     return token;
   }
 
-  it('with --auth always, serves only probes and metrics without a token', async () => {
-    await assert.rejects(native(strict).status(), refused);
-    for (const path of ['/', '/v1/cluster', '/v1/sessions']) assert.equal((await http(strict, path)).status, 401);
-    for (const path of ['/livez', '/metrics']) assert.equal((await http(strict, path)).status, 200);
+  it('with a root secret, serves only probes and metrics without a token', async () => {
+    await assert.rejects(native(strict).status(), ({ failure }: RequestError) => {
+      assert.equal(failure.code, 'NOT_AUTHORISED');
+      return /--token-file.*option `token`/.test(hintFor(failure));
+    });
+    for (const path of ['/', '/v1/cluster', '/v1/sessions', '/v1/sessions/a', '/v1/events'])
+      assert.equal((await http(strict, path)).status, 401);
+    for (const path of ['/livez', '/readyz', '/metrics']) assert.equal((await http(strict, path)).status, 200);
     assert.match(await redis(strict.port, 'GET a', 'RESET', 'GET a'), /^-NOAUTH.*\s+\+RESET\s+-NOAUTH/);
     assert.match(
       await redis(sentinelPort, 'SENTINEL masters', 'HELLO 3', 'AUTH x', 'ROLE'),
       /^-NOAUTH.*\s+-NOAUTH.*\s+-WRONGPASS.*\s+-NOAUTH/,
     );
+  });
+
+  it('with a root secret, runs no Redis command without a token, directly or through a proxy', async () => {
+    await using directory = await temporaryDirectory();
+    const commands = ['GET a', 'SET a 1', 'KEYS *', 'SUBSCRIBE news', 'PSUBSCRIBE *', 'PUBLISH news x', 'INFO'];
+    const check = async (address: string): Promise<void> => {
+      const socket = address.startsWith('/') ? connect(address) : connect(splitHostPort(address));
+      socket.write(`${commands.join('\r\n')}\r\nQUIT\r\n`);
+      const replies = (await text(socket)).split('\r\n').slice(0, commands.length);
+      assert.equal(replies.filter((reply) => /^-NOAUTH .* holdfast token create/.test(reply)).length, commands.length);
+    };
+    await check(`${strict.node.redis}`);
+    for (const listen of ['127.0.0.1:0', `${directory.path}/redis.sock`]) {
+      const settings = { nodes: [strict.node.address], redis: { listen }, log: () => {}, memoryBytesMax: 0 };
+      const proxy = await startProxy(settings);
+      await check(proxy.redis).finally(() => proxy.stop());
+    }
   });
 
   it('admits members only with the root secret', async () => {

@@ -82,8 +82,8 @@ describe('a node', () => {
   describe('restarted without its token', () => {
     it('warns once on loopback, and not when it has the token or never had one', async () => {
       await stop(await start('one', { ...anyPort, token }));
-      assert.match(log.splice(0).join('\n'), /^warn .*is weak.*\nwarn .*--auth always$/);
-      await stop(await start('one', { token: Buffer.from('a secret that is long enough'), auth: 'always' }));
+      assert.match(log.splice(0).join('\n'), /^warn .*is weak.*$/);
+      await stop(await start('one', { token: Buffer.from('a secret that is long enough') }));
       assert.deepEqual(log, []);
       await stop(await start('one'));
       assert.equal(log.filter((line) => /^warn .*--token-file/.test(line)).length, 1, log.join('\n'));

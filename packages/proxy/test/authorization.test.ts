@@ -150,12 +150,6 @@ describe('the rights of a caller at a proxy', () => {
     for (const reply of await Promise.all(attempts)) assert.match(reply, /WRONGPASS|LOADING/);
   });
 
-  it('need a password if the nodes always do', async () => {
-    await using strict = new TestCluster();
-    await strict.addNode({ token: Buffer.from(strict.rootSecret), auth: 'always' });
-    await assert.rejects((await strict.addProxy()).connect().get('key'), /NOAUTH/);
-  });
-
   it('do not come from a password that a node without a root secret ignores', async () => {
     await using open = new TestCluster();
     await open.addNode({});

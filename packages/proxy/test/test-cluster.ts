@@ -95,8 +95,9 @@ export class TestCluster implements AsyncDisposable {
   readonly #closers: (() => unknown)[] = [];
   #root: Client | undefined;
 
+  /** Unless `config` sets `auth`, the node also serves local clients that have no token. */
   async addNode(config: Partial<NodeConfig> = { token: Buffer.from(this.rootSecret) }): Promise<RedisNode> {
-    const server = await startRedisNode({ join: this.addresses, ...config });
+    const server = await startRedisNode({ join: this.addresses, auth: 'remote', ...config });
     this.servers.push(server);
     return server;
   }

@@ -81,8 +81,8 @@ describe('the Redis protocol', () => {
 describe('access to the Redis listener', () => {
   const token = Buffer.from('a secret of the cluster');
 
-  it('is open to local clients, unless a wrong password is given', async () => {
-    await using server = await startRedisNode({ token });
+  it('is open to local clients with --auth remote, unless a wrong password is given', async () => {
+    await using server = await startRedisNode({ token, auth: 'remote' });
     const wire = new Wire(server.port);
     assert.equal(await wire.send('PING\r\n', '\r\n'), '+PONG\r\n');
     assert.match(await wire.send('AUTH wrong\r\n', '\r\n'), /^-WRONGPASS /);

@@ -138,11 +138,10 @@ function announce(io: Io, node: StartedNode, options: StartOptions): void {
     io.stderr.write(see);
     return;
   }
-  const isStrict = options.auth === 'always';
   const token = options.tokenFile === undefined ? '' : ` --token-file ${options.tokenFile}`;
   const keys = options.encryptionKeyFile === undefined ? '' : ` --encryption-key-file ${options.encryptionKeyFile}`;
   io.stderr.write(
-    `  add a node:  ${asTyped('holdfast start', io.env)} --data OTHER_DIR --listen HOST:PORT --join ${address}${token}${isStrict ? ' --auth always' : ''}${keys}\n` +
+    `  add a node:  ${asTyped('holdfast start', io.env)} --data OTHER_DIR --listen HOST:PORT --join ${address}${token}${keys}\n` +
       `  use it:      ${asTyped('holdfast status', io.env)} --node ${address}${token}\n` +
       see +
       (redis === undefined

@@ -47,7 +47,7 @@ export function useSamples() {
       writeFileSync(at(name), `${randomBytes(32).toString('hex')}\n`, { mode: 0o600 });
     writeFileSync(at('txn'), '{\n"then": [{ "type": "store", "id": "t", "data": 1 }]\n}\n');
     for (const name of ['stopped', 'running'])
-      await nodes.start(name, { name, encryptionKeyFile: at('keys'), token: randomBytes(32) });
+      await nodes.start(name, { name, encryptionKeyFile: at('keys'), token: randomBytes(32), auth: 'remote' });
     await nodes.stop('stopped');
     await succeed('store', 'first', '1');
     await succeed('backup', 'create', at('backup'), '--encryption-key-file', at('keys'));

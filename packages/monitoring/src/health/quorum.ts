@@ -124,12 +124,11 @@ function layout(voters: readonly JudgedNode[]): TitledFinding[] {
 
 /**
  * The suggested command for adding a node. The new node must not be less secure than the members, so the command
- * includes each authentication option unless all members report that they run without it.
+ * includes the root secret unless all members report that they run without one.
  */
 function joinCommand(member: JudgedNode, nodes: readonly JudgedNode[]): string {
   const token = nodes.some(({ info }) => info?.rootSecretFingerprints?.length !== 0) ? ' --token-file FILE' : '';
-  const auth = nodes.some(({ info }) => info?.authAlways !== false) ? ' --auth always' : '';
-  return `holdfast start --data DIR --join ${argument(member)}${token}${auth}${keyOption(nodes)}`;
+  return `holdfast start --data DIR --join ${argument(member)}${token}${keyOption(nodes)}`;
 }
 
 function isDown({ state, downSinceMs }: JudgedNode, atMs: number): boolean {

@@ -16,7 +16,7 @@ function risks({ nodes }: JudgedCluster): TitledFinding[] {
   const found: TitledFinding[] = [];
   const open = where('authAlways', false);
   if (open) {
-    const text = `On ${open}, local programs and proxies have all rights without a token. Start nodes with --token-file and --auth always.`;
+    const text = `On ${open}, local programs and proxies have all rights without a token. Start nodes with --token-file, and without --auth remote.`;
     found.push(notice('auth-not-required', text));
   }
   const weak = where('rootSecretWeak', true);

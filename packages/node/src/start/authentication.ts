@@ -16,7 +16,8 @@ export function createAuthenticator(
   { info }: Meters,
   audit: AuditLog,
 ): Authenticator {
-  const { token, nextToken, auth: mode = 'remote', staleReadGraceMs = 0, redis, log } = config;
+  const { token, nextToken, staleReadGraceMs = 0, redis, log } = config;
+  const mode = config.auth ?? (token === undefined ? 'remote' : 'always');
   if (mode !== 'remote' && mode !== 'always') throw invalid(`invalid --auth: ${mode}`, 'specify remote or always');
   if (token === undefined && mode === 'always') {
     throw invalid('--auth always requires a root secret', 'specify --token-file; to create one: openssl rand -hex 32');
@@ -31,9 +32,6 @@ export function createAuthenticator(
     onRefusal: ({ tokenName, address, problem }) => audit.refusal(tokenName, address, problem),
   });
   if (token !== undefined) useRootSecrets(authenticator, log, token, nextToken);
-  if (token !== undefined && mode !== 'always') {
-    log('warn', 'local programs and clients behind a local proxy have full access without a token; use --auth always');
-  }
   const redisPlaintext =
     redis !== undefined && redis.certificateFile === undefined && !isLoopback(splitHostPort(redis.listen).host);
   if (redisPlaintext) log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');

@@ -8,7 +8,9 @@ import { missingSubcommandIn, reportUnsupported, unknownName, withUnsupportedHin
 import type { ClientSession } from './client-session.ts';
 import { changesReplyCount } from './reply-mode.ts';
 
-export const NO_AUTH = 'NOAUTH Authentication required.';
+/** Begins with the text of Redis, by which clients recognize it. */
+export const NO_AUTH =
+  'NOAUTH Authentication required. Send a token as the password. To create one: holdfast token create NAME --role app';
 export const NO_QUORUM = 'LOADING this node cannot reach a quorum';
 
 /** Returns the error message, or undefined if the command is allowed. */

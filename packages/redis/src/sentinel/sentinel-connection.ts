@@ -27,7 +27,7 @@ export interface SentinelContext {
   readonly onName: (name: string) => void;
 }
 
-/** One client of the Sentinel port. It can only learn addresses, and needs a password only with `--auth always`. */
+/** One client of the Sentinel port. It can only learn addresses, so under `--auth remote` it needs no password. */
 export class SentinelConnection implements BufferHolder {
   readonly listener = 'sentinel';
   readonly address: string;

@@ -51,6 +51,8 @@ export function configOf({ profile, seed }: World, hardware: Hardware): Omit<Nod
     name: hardware.name,
     listen: hardware.address,
     token: rootSecret,
+    // The workloads have Redis clients with and without a token.
+    auth: 'remote',
     staleReadGraceMs: staleReadGraceMsOf({ profile, seed }),
     shards: SHARDS,
     // `storagePorts` replaces this backend if the seed uses the simulated engine.
