@@ -33,6 +33,8 @@ x-environment: &environment
   HOLDFAST_REPLACE_LOST: "true"
   HOLDFAST_REDIS: "[::]:6379"
   HOLDFAST_REDIS_SENTINEL: "[::]:26379"
+  # These connections never leave the host, because the ports below are published only on loopback.
+  HOLDFAST_REDIS_PLAINTEXT: "true"
 
 services:
   n1:

@@ -146,6 +146,37 @@ describe('the Helm chart', function () {
     });
   });
 
+  it('opens Redis and Sentinel only with TLS or if asked', () => {
+    const { tls } = EVERY_OPTION;
+    for (const [values, plaintext] of [
+      [{}, undefined],
+      [{ redis: { plaintext: false } }, undefined],
+      [{ redis: { plaintext: true } }, 'true'],
+      [{ tls }, 'false'],
+      [{ tls, redis: { plaintext: true } }, 'true'],
+    ] as const) {
+      const { text, pod } = render({ ...values, networkPolicy: { enabled: true } });
+      assert.equal(pod?.containers[0]?.env?.find(({ name }) => name === 'HOLDFAST_REDIS_PLAINTEXT')?.value, plaintext);
+      assert.equal(text.match(/6379/g)?.length, plaintext && 9, JSON.stringify(values));
+    }
+  });
+
+  it('refuses to upgrade nodes that accept plaintext unasked, until that is chosen or declined', async () => {
+    const installed = (...names: string[]) => {
+      const containers = [{ env: names.map((name) => ({ name })) }];
+      return [['statefulsets/holdfast', { spec: { replicas: 3, template: { spec: { containers } } } }]] as const;
+    };
+    const old = installed('HOLDFAST_NAME', 'HOLDFAST_REDIS');
+    for (const values of ['redis=null', 'tls.enabled=true,tls.existingSecret=a'])
+      assert.match(await refusalOf(values, old), /set redis\.plaintext=false .* otherwise redis\.plaintext=true/);
+    for (const choice of [true, false]) assert.equal(await refusalOf(`redis.plaintext=${choice}`, old), '');
+    for (const later of [installed('HOLDFAST_NAME'), installed('HOLDFAST_REDIS', 'HOLDFAST_REDIS_PLAINTEXT')])
+      assert.equal(await refusalOf('replicas=3', later), '');
+    // A tool that only renders leaves the check to the Job.
+    assert.match(render({}).text, /name: PLAINTEXT_REFUSAL\s+value: .*redis\.plaintext=true/);
+    assert.doesNotMatch(render({ redis: { plaintext: false } }).text, /name: PLAINTEXT_REFUSAL/);
+  });
+
   it('sets only variables that are options of a node', async () => {
     const { stdout: help } = await new FakeIo().run('start --help');
     const names = render(EVERY_OPTION).pod?.containers[0]?.env?.map(({ name }) => name) ?? [];

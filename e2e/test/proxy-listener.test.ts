@@ -111,6 +111,16 @@ describe('the listener of holdfast proxy', function () {
       }
     });
 
+    it('serves a listener for other hosts without TLS only with --redis-plaintext', async () => {
+      const [refused, allowed] = [await freePort(), await freePort()];
+      await using proxy = await activated([`0.0.0.0:${refused}`]);
+      assert.doesNotMatch(await send(`127.0.0.1:${refused}`, 'ping'), /PONG/);
+      assert.equal(await proxy.ended(), 'exit 2');
+      assert.match(proxy.stderr, /in plaintext.*--redis-plaintext/s);
+      await using _ = await activated([`0.0.0.0:${allowed}`], '--redis-plaintext');
+      assert.match(await send(`127.0.0.1:${allowed}`, 'ping'), /PONG/);
+    });
+
     it('refuses an address of another kind, and a second listener', async () => {
       const path = join(directory, 'other.sock');
       for (const [more, flags, problem] of [

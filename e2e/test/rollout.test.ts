@@ -30,14 +30,17 @@ function runStep(
   seconds: number,
   pods: readonly object[],
   holdfast: (words: string[]) => object = () => assert.fail('no node answers'),
+  variables: readonly string[] = [],
 ): Promise<string> {
-  const set = { metadata: {}, spec: { replicas: 3 }, status: { updateRevision: 'new', availableReplicas: 3 } };
+  const template = { spec: { containers: [{ env: variables.map((name) => ({ name })) }] } };
+  const set = { metadata: {}, spec: { replicas: 3, template }, status: { updateRevision: 'new', availableReplicas: 3 } };
   let last = '';
   nowMs = 0;
   return new Promise((resolve) => {
     const context = {
-      process: { env, argv: ['', '', step, 'holdfast', '3'], on: () => {} },
+      process: { env, argv: ['', '', step, 'holdfast', '3'], on: () => {}, exit: () => assert.fail('exited') },
       console: {
+        error: resolve,
         log: (line: string) => {
           if (line === 'done') resolve(last);
           last = line;
@@ -163,5 +166,14 @@ describe('the prepare Job of an existing release', () => {
   it('generates no encryption keys, as a rollback to the first revision would ask', async () => {
     const env = { GENERATED_SECRETS: JSON.stringify([{ key: 'keys', metadata: { name: 'holdfast-keys' } }]) };
     assert.match(await runStep('prepare', env, 1, []), /^holdfast-keys is not generated/);
+  });
+
+  it('fails while the nodes accept plaintext unasked, and the values do not say whether that stays', async () => {
+    const prepare = (env: object, ...variables: string[]) => runStep('prepare', env, 1, [], undefined, variables);
+    const undecided = { PLAINTEXT_REFUSAL: 'choose' };
+    assert.equal(await prepare(undecided, 'HOLDFAST_REDIS'), 'error: choose');
+    assert.equal(await prepare({}, 'HOLDFAST_REDIS'), '');
+    assert.equal(await prepare(undecided, 'HOLDFAST_REDIS', 'HOLDFAST_REDIS_PLAINTEXT'), '');
+    assert.equal(await prepare(undecided, 'HOLDFAST_NAME'), '');
   });
 });

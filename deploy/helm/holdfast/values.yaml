@@ -51,6 +51,12 @@ tls:
   # A Secret with `tls.crt` and `tls.key`.
   existingSecret: ""
 
+# The nodes open their Redis and Sentinel ports only with TLS, or if `plaintext` is true. The sidecar proxy needs neither.
+redis:
+  # Whether clients may send tokens and data to those ports unencrypted. With TLS, true applies only to Sentinel.
+  # Unset means false, but an upgrade from 0.11.0, which accepted plaintext, fails until you set it.
+  plaintext: null
+
 # Encryption at rest. Choose it when you install: a volume cannot be converted.
 encryption:
   enabled: false

@@ -107,7 +107,7 @@ const cases = {
   async remote(deployment) {
     const file = join(deployment.directory, 'local-token');
     await writeFile(file, tokenOf(deployment), { mode: 0o600 });
-    await using proxy = await deployment.startProxy('0.0.0.0', 6380, '--local-token-file', file);
+    await using _proxy = await deployment.startProxy('0.0.0.0', 6380, '--redis-plaintext', '--local-token-file', file);
     const addresses = Object.values(networkInterfaces()).flat();
     const own = addresses.find((one) => one?.family === 'IPv4' && !one.internal)?.address ?? assert.fail();
     const set = async (host: string, ...through: string[]): Promise<string> => {
@@ -117,7 +117,7 @@ const cases = {
     const local = await set('127.0.0.1');
     const remote = await set(own, 'ip', 'netns', 'exec', deployment.hosts[0]?.namespace ?? assert.fail());
     print(`  without a password, a local caller gets ${local}, and a remote one ${remote}`);
-    return local === 'OK' && remote.startsWith('NOAUTH') && proxy.stderr.includes('unencrypted');
+    return local === 'OK' && remote.startsWith('NOAUTH');
   },
 
   /** One connection that never pauses, and whose library sends unanswered commands again. */

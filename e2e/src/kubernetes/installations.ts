@@ -50,7 +50,11 @@ async function fromOldChart(user: Workspace): Promise<string> {
   await using load = await user.startMixedLoad('0.11.0');
   const before = await user.belongings('holdfast', 'holdfast-keys');
   const hold = "--set-string 'extraEnv[0].name=HOLDFAST_HOLD_UPGRADE,extraEnv[0].value=true'";
-  await user.run(replaced(block('Upgrade'), '--reset-then-reuse-values', `--reuse-values ${hold}`), { TAG: '0.12.0' });
+  const upgrade = replaced(block('Upgrade'), '--reset-then-reuse-values', `--reuse-values ${hold}`);
+  const pods = await user.podIds();
+  assert.match((await user.attempt(upgrade, { TAG: '0.12.0' })).stderr, /set redis\.plaintext=false/);
+  assert.deepEqual(await user.podIds(), pods);
+  await user.run(replaced(upgrade, '--timeout', '--set redis.plaintext=false --timeout'), { TAG: '0.12.0' });
   await user.assertRolledOut(3, '0.12.0');
   await assertFilesPrivate(user);
   await user.run(block('Roll back'));
@@ -169,9 +173,11 @@ async function everyOption(user: Workspace): Promise<string> {
     retryStrategy: null,
     enableReadyCheck: false,
   });
-  const leader = await sentinel
-    .call('SENTINEL', 'get-master-addr-by-name', 'mymaster')
-    .finally(() => sentinel.disconnect());
+  using _ = { [Symbol.dispose]: () => sentinel.disconnect() };
+  const hasPeer = async () =>
+    `${await sentinel.call('SENTINEL', 'sentinels', 'mymaster')}`.includes(`holdfast-2.${nodes}:26379`);
+  await until('Sentinel lists a peer by its DNS name', hasPeer, 60_000);
+  const leader = await sentinel.call('SENTINEL', 'get-master-addr-by-name', 'mymaster');
   assert.match(`${leader}`, new RegExp(`^holdfast-\\d\\.${nodes},6379$`));
   const { items } = JSON.parse(await user.holdfast('token list --json'));
   const declared = items.find(({ name }: { name: string }) => name === 'shop-a');

@@ -1,20 +1,10 @@
 /** A cluster from deploy/kubernetes, and what each of its pods does on its own. */
 import assert from 'node:assert/strict';
-import { Redis } from 'ioredis';
 import type { Pod } from 'kubernetes-types/core/v1.js';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { block } from '../containers/page.ts';
 import { pathOf } from './api.ts';
 import type { Workspace } from './workspace.ts';
-
-async function assertSentinelNamesPeers(user: Workspace): Promise<void> {
-  const nodes = `holdfast-nodes.${user.namespace}.svc.cluster.local`;
-  const password = (await user.tokenIn('holdfast')).trim();
-  const sentinel = new Redis({ host: `holdfast-0.${nodes}`, port: 26_379, password, enableReadyCheck: false });
-  const hasPeer = async () =>
-    `${await sentinel.call('SENTINEL', 'sentinels', 'mymaster')}`.includes(`holdfast-2.${nodes}:26379`);
-  await until('Sentinel lists a peer by its DNS name', hasPeer, 60_000).finally(() => sentinel.disconnect());
-}
 
 /** All nodes are killed, one loses its volume, and one is back first. */
 async function killAll(user: Workspace): Promise<void> {
@@ -57,7 +47,6 @@ export async function plainManifests(user: Workspace): Promise<string> {
   assert.doesNotMatch(await user.run('kubectl logs holdfast-0'), /readable by other users/);
   // Restores need scratch space.
   await user.run('kubectl exec holdfast-0 -- mktemp');
-  await assertSentinelNamesPeers(user);
   await killAll(user);
   await stopLeader(user);
   return 'a second run restarts no pod; the cluster returns from the loss of all processes and a volume';

@@ -205,6 +205,7 @@ async function addNode(cluster: ClusterProcess, tokenFile: string, nodeHost: Nod
   const flags = ['--redis', `${host}:${redis}`, '--http', `${host}:${http}`, '--token-file', tokenFile];
   if (nodeHost === undefined)
     return { name: (await cluster.add(flags)).name, host, redis, origin: `http://${host}:${http}` };
+  flags.push('--redis-plaintext');
   flags.push('--listen', `${host}:7400`, '--http-cert', nodeHost.certificateFile, '--http-key', nodeHost.keyFile);
   const { name } = await cluster.add(flags, ['ip', 'netns', 'exec', nodeHost.namespace]);
   return { name, host, redis, origin: `https://${host}:${http}` };

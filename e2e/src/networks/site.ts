@@ -128,6 +128,7 @@ export class Site implements AsyncDisposable {
       HOLDFAST_JOIN: Array.from({ length: size }, (_, index) => `n${index + 1}:7400`).join(),
       HOLDFAST_EXPECT: size,
       HOLDFAST_TOKEN_FILE: this.#tokenFile,
+      HOLDFAST_REDIS_PLAINTEXT: true,
       ...(listeners ?? ipv4Listeners),
     };
     const environment = ['env', ...Object.entries(settings).map(([variable, value]) => `${variable}=${value}`)];

@@ -7,6 +7,10 @@ export function clientCaOption(): Option {
   return new Option('--redis-client-ca <file>', help).argParser(pathOption('--redis-client-ca'));
 }
 
+export function plaintextOption(): Option {
+  return new Option('--redis-plaintext', 'let Redis clients on other hosts send tokens and data without TLS');
+}
+
 export function idleTimeoutOption(): Option {
   const flag = '--redis-idle-timeout';
   const help =

@@ -19,7 +19,8 @@ describe('start with a Redis listener', () => {
     });
     const running = io.run(
       'start --data d --redis 127.0.0.1:6379 --redis-cert c.pem --redis-key k.pem --redis-advertise n1:6379 ' +
-        '--redis-sentinel 127.0.0.1:26379 --redis-sentinel-advertise n1:26380 --redis-sentinel-name sessions',
+        '--redis-sentinel 127.0.0.1:26379 --redis-sentinel-advertise n1:26380 --redis-sentinel-name sessions ' +
+        '--redis-plaintext',
     );
     await until(() => io.errors.includes('rediss://127.0.0.1:6379'));
     io.stop('SIGTERM');
@@ -31,6 +32,7 @@ describe('start with a Redis listener', () => {
       sentinel: '127.0.0.1:26379',
       sentinelAdvertise: 'n1:26380',
       sentinelName: 'sessions',
+      plaintext: true,
       ...certificate,
     });
   });

@@ -100,8 +100,6 @@ const fieldTypes = {
   /** Fingerprints of the current root secret and, during a rotation, the next. */
   rootSecretFingerprints: 'strings',
   rootSecretWeak: 'boolean',
-  /** The Redis listener accepts unencrypted connections from other hosts. */
-  redisPlaintext: 'boolean',
 
   /** Why each of these files could not be reloaded. The process keeps using the contents that it last loaded. */
   tokenFileProblem: 'string',

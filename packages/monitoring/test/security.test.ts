@@ -26,10 +26,10 @@ describe('security check', () => {
   });
 
   it('reports risky settings', () => {
-    const info = { authAlways: false, rootSecretWeak: true, redisPlaintext: true };
+    const info = { authAlways: false, rootSecretWeak: true };
     assert.deepEqual(
       security.findings(clusterOf([{ info }])).map(({ code }) => code),
-      ['auth-not-required', 'root-secret-weak', 'redis-plaintext'],
+      ['auth-not-required', 'root-secret-weak'],
     );
   });
 });

@@ -2,7 +2,7 @@ import type { Logger } from '@holdfast/base';
 import { isLoopback, splitHostPort } from '@holdfast/base';
 import type { HttpSettings } from '@holdfast/http';
 import { type BackupStatus, invalid, limits } from '@holdfast/protocol';
-import { isMasterName, type RedisSettings } from '@holdfast/redis';
+import { checkPlaintext, isMasterName, type RedisSettings } from '@holdfast/redis';
 import type { Codec } from '@holdfast/storage';
 
 /** `listen` defaults to loopback, at the node's port plus 1,000. */
@@ -51,7 +51,7 @@ export interface NodeConfig {
   readonly staleReadGraceMs?: number | undefined;
   /** HTTP listener for probes, metrics, the session API and the dashboard. Default: disabled. */
   readonly http?: NodeHttpSettings | undefined;
-  /** Redis protocol listener. A non-loopback address requires `token`. Default: disabled. */
+  /** Redis protocol listener. A non-loopback address requires `token`, and TLS or `plaintext`. Default: disabled. */
   readonly redis?: RedisSettings | undefined;
   /**
    * The Redis databases that evict keys; overrides `redis.caches`. It applies even without a Redis listener, because
@@ -238,6 +238,7 @@ export function checkConfig(config: NodeConfig): void {
   for (const address of [listen, config.redis?.listen]) {
     if (address !== undefined && !isLoopbackAddress(address) && token === undefined) refuseOpen(address);
   }
+  if (config.redis !== undefined) checkPlaintext(config.redis);
   for (const { database, sizeBytesMax, unusedMsMax = 1 } of config.redisCaches ?? config.redis?.caches ?? []) {
     if (!(Number.isInteger(database) && database >= 1 && database <= 15)) {
       throw invalid(`database ${database} cannot be a cache`, 'choose 1 to 15: database 0 holds the sessions');

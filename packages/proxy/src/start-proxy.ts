@@ -2,7 +2,6 @@
 import { randomBytes } from 'node:crypto';
 import { chmod, lstat, unlink } from 'node:fs/promises';
 import { connect, type Server } from 'node:net';
-import { isLoopback, splitHostPort } from '@holdfast/base';
 import { isSocketPath } from '@holdfast/frontend';
 import {
   descriptorsMax,
@@ -12,7 +11,7 @@ import {
   systemClock,
 } from '@holdfast/node/process';
 import { invalid } from '@holdfast/protocol';
-import { RedisListener, type RedisSettings } from '@holdfast/redis';
+import { checkPlaintext, RedisListener, type RedisSettings } from '@holdfast/redis';
 import { createDialler } from '@holdfast/transport/dialler';
 import { atTurnEnd } from '@holdfast/transport/turn';
 import type { ProxyPlatform, ProxySettings } from './context.ts';
@@ -27,7 +26,7 @@ const MEMORY_BYTES = 512 * 1_048_576;
 
 export interface ProxyConfig extends Omit<ProxySettings, 'inheritsListener'> {
   /** `listen` is `host:port`, or the absolute path of a Unix socket. */
-  readonly redis: Pick<RedisSettings, 'listen' | 'certificateFile' | 'keyFile' | 'clientCaFile' | 'idleTimeoutMs'>;
+  readonly redis: Pick<RedisSettings, 'listen' | 'certificateFile' | 'keyFile' | 'plaintext' | 'clientCaFile' | 'idleTimeoutMs'>;
   /** A listener to use instead of `redis.listen`. It is refused if it is not at the `expected` address. */
   readonly inherited?: { readonly fd: number; readonly expected: string | undefined } | undefined;
   /** The permissions of a Unix socket. Default 0o660. */
@@ -51,10 +50,22 @@ export interface RunningProxy {
  * @throws {RequestError} VALIDATION
  */
 export async function startProxy(config: ProxyConfig): Promise<RunningProxy> {
-  const { redis, inherited, log, memoryBytesMax = Math.min(MEMORY_BYTES, machineMemoryBytes()) } = config;
+  const { redis, inherited, memoryBytesMax = Math.min(MEMORY_BYTES, machineMemoryBytes()) } = config;
+  if (inherited === undefined) checkPlaintext(redis);
   const createsSocket = inherited === undefined && isSocketPath(redis.listen);
   if (createsSocket) await removeStaleSocket(redis.listen);
-  const listen = inherited && ((server: Server) => listenOnInherited(server, inherited.fd, inherited.expected));
+  const listen =
+    inherited &&
+    (async (server: Server): Promise<string> => {
+      const address = await listenOnInherited(server, inherited.fd, inherited.expected);
+      try {
+        checkPlaintext({ ...redis, listen: address });
+      } catch (error) {
+        server.close();
+        throw error;
+      }
+      return address;
+    });
   const platform = systemPlatform(memoryBytesMax);
   const clusterMode = config.clusterMode && { ...config.clusterMode, isEncrypted: redis.certificateFile !== undefined };
   const settings = { ...config, clusterMode, inheritsListener: inherited !== undefined };
@@ -68,8 +79,6 @@ export async function startProxy(config: ProxyConfig): Promise<RunningProxy> {
       throw invalid('TLS is not available on a Unix socket', 'omit --redis-cert and --redis-key, or use HOST:PORT');
     if (isSocketPath(address) && clusterMode !== undefined && clusterMode.advertise === undefined)
       throw invalid('Redis Cluster clients cannot use a Unix socket', 'omit --redis-cluster, or use --redis HOST:PORT');
-    if (!isSocketPath(address) && certificate === undefined && !isLoopback(splitHostPort(address).host))
-      log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');
     if (createsSocket) await chmod(redis.listen, config.socketMode ?? 0o660);
     const http =
       config.http === undefined

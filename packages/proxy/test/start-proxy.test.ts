@@ -77,6 +77,12 @@ describe('a proxy in this process', () => {
     assert.equal(await redis.incr('key'), 1);
   });
 
+  it('listens for other hosts without TLS only if asked', async () => {
+    const [nodes, listen] = [[`127.0.0.1:${await freePort()}`], '0.0.0.0:0'];
+    await assert.rejects(start({ nodes, redis: { listen } }), /from other hosts in plaintext/);
+    await using _ = await start({ nodes, redis: { listen, plaintext: true } });
+  });
+
   it('does not replace a file with its socket', async () => {
     const path = join(directory, 'notes');
     await writeFile(path, 'kept');

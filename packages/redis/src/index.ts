@@ -18,6 +18,6 @@ export { isMasterName, MasterNames } from './sentinel/master-names.ts';
 export { SentinelListener } from './sentinel/sentinel-listener.ts';
 export type { Topology } from './sentinel/topology.ts';
 export { serverContext } from './server-context.ts';
-export type { CacheSettings, RedisSettings } from './settings.ts';
+export { type CacheSettings, checkPlaintext, type RedisSettings } from './settings.ts';
 export type { Statistics } from './statistics.ts';
 export { databaseOf } from './values/ids.ts';

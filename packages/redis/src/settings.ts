@@ -1,3 +1,7 @@
+import { isLoopback, splitHostPort } from '@holdfast/base';
+import { isSocketPath } from '@holdfast/frontend';
+import { invalid } from '@holdfast/protocol';
+
 /** Settings of the Redis protocol listener. */
 export interface RedisSettings {
   /** `host:port`; port 0 picks a free one. */
@@ -7,6 +11,11 @@ export interface RedisSettings {
   /** PEM file with the TLS certificate and its chain; requires `keyFile`. Default: no TLS. */
   readonly certificateFile?: string | undefined;
   readonly keyFile?: string | undefined;
+  /**
+   * Lets clients on other hosts connect without TLS. Otherwise, listening beyond loopback requires `certificateFile`, and
+   * the Sentinel port accepts only TLS from other hosts. Default false.
+   */
+  readonly plaintext?: boolean | undefined;
   /** PEM file with CA certificates. Redis and Sentinel clients then need a certificate that one of them has issued. */
   readonly clientCaFile?: string | undefined;
   /**
@@ -34,4 +43,21 @@ export interface CacheSettings {
   readonly sizeBytesMax: number;
   /** Keys without an expiry are evicted after being idle this long. Default: never. */
   readonly unusedMsMax?: number;
+}
+
+/**
+ * Refuses to listen for other hosts without TLS, unless that was asked for. Refusing each connection instead would come too
+ * late, because a client begins by sending its token.
+ * @throws {RequestError} VALIDATION
+ */
+export function checkPlaintext({ listen, sentinel, certificateFile, keyFile, plaintext }: RedisSettings): void {
+  if (plaintext === true || (certificateFile ?? keyFile) !== undefined) return;
+  for (const [port, address] of Object.entries({ Redis: listen, Sentinel: sentinel })) {
+    if (address === undefined || isSocketPath(address) || isLoopback(splitHostPort(address).host)) continue;
+    throw invalid(
+      `the ${port} port ${address} would accept tokens and data from other hosts in plaintext`,
+      'specify --redis-cert and --redis-key, or listen on 127.0.0.1; on a network that you trust, allow plaintext with ' +
+        '--redis-plaintext or HOLDFAST_REDIS_PLAINTEXT=true',
+    );
+  }
 }

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
+import { Socket } from 'node:net';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { splitHostPort } from '@holdfast/base';
 import { Redis } from 'ioredis';
 import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';
@@ -118,7 +120,25 @@ describe('the Sentinel port with a name', () => {
 });
 
 describe('the Sentinel port with a certificate', () => {
-  it('accepts TLS and plaintext, and follows a renewal', async () => {
+  it('accepts plaintext from other hosts only if asked', async () => {
+    await using scratch = await temporaryDirectory();
+    const files = { certificateFile: join(scratch.path, 'cert'), keyFile: join(scratch.path, 'key') };
+    const { cert, key } = ownCertificate('n1');
+    await Promise.all([writeFile(files.certificateFile, cert), writeFile(files.keyFile, key)]);
+    // Every accepted connection seems to come from another host.
+    const address = mock.getter(Socket.prototype, 'remoteAddress', () => '192.0.2.7');
+    using _ = { [Symbol.dispose]: () => address.mock.restore() };
+    for (const plaintext of [undefined, true]) {
+      const port = await freePort();
+      const redis = { listen: '127.0.0.1:0', sentinel: `127.0.0.1:${port}`, plaintext, ...files };
+      await using _node = await startRedisNode({ redis });
+      assert.match(await new Wire(port).end('PING\r\n'), plaintext ? /^\+PONG/ : /^-DENIED .*--redis-plaintext\r\n$/);
+      const client = new Redis(port, '127.0.0.1', { tls: { ca: cert, servername: 'n1' }, retryStrategy: () => null });
+      assert.equal(await client.ping().finally(() => client.disconnect()), 'PONG');
+    }
+  });
+
+  it('accepts TLS and local plaintext, and follows a renewal', async () => {
     await using scratch = await temporaryDirectory();
     const files = {
       certificateFile: join(scratch.path, 'cert'),

@@ -20,7 +20,7 @@ export class SentinelCluster extends VirtualCluster {
       const { name } = machine;
       const sentinel = without.includes(name) ? {} : { sentinel: `${name}:26379` };
       const address = isWildcard ? { listen: '0.0.0.0:6379' } : { listen: '127.0.0.1:6379', advertise: `${name}:6379` };
-      machine.config = { redis: { ...address, ...sentinel } };
+      machine.config = { redis: { ...address, ...sentinel, plaintext: true } };
       machine.adapt = (platform) => ({
         ...platform,
         async openSentinelListener(listen, backend) {

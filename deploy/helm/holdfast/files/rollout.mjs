@@ -140,6 +140,12 @@ async function generateSecret({ key, metadata }) {
 
 async function prepare() {
   const set = await kubernetes('GET', `statefulsets/${name}`);
+  // The chart of 0.11.0 opened Redis without asking. The variable is set until the values say whether plaintext stays.
+  if (process.env.PLAINTEXT_REFUSAL && set !== undefined) {
+    const variables = set.spec.template.spec.containers.flatMap(({ env = [] }) => env.map(({ name }) => name));
+    const isUnasked = variables.includes('HOLDFAST_REDIS') && !variables.includes('HOLDFAST_REDIS_PLAINTEXT');
+    if (isUnasked) fail(process.env.PLAINTEXT_REFUSAL);
+  }
   for (const secret of generatedSecrets) {
     // A new key could not open the volumes, and would hide that the old one is lost.
     if (set === undefined || secret.key !== 'keys') await generateSecret(secret);

@@ -37,6 +37,20 @@ app.kubernetes.io/part-of: holdfast
 {{ required "tls.enabled needs a certificate: set tls.existingSecret to a Secret with tls.crt and tls.key" .Values.tls.existingSecret }}
 {{- end -}}
 
+{{/* `true`, `false`, or empty if it is unset. After `--reuse-values` from 0.11.0, the whole section is missing. */}}
+{{- define "holdfast.plaintext" -}}
+{{- if kindIs "bool" (.Values.redis).plaintext }}{{ .Values.redis.plaintext }}{{ end -}}
+{{- end -}}
+
+{{/* Empty unless the nodes open their Redis and Sentinel ports. */}}
+{{- define "holdfast.servesRedis" -}}
+{{- if or .Values.tls.enabled (.Values.redis).plaintext }}true{{ end -}}
+{{- end -}}
+
+{{- define "holdfast.choosePlaintext" -}}
+the installed nodes accept Redis or Sentinel clients without TLS, and this chart does so only if asked: set redis.plaintext=false if all applications use the proxy, a native client or TLS, and otherwise redis.plaintext=true
+{{- end -}}
+
 {{/* Full names resolve with every resolver and every value of ndots. The container defines NAMESPACE. */}}
 {{- define "holdfast.domain" -}}
 {{ include "holdfast.fullname" . }}-nodes.$(NAMESPACE).svc.{{ .Values.clusterDomain }}

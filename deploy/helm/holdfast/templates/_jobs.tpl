@@ -82,6 +82,10 @@ spec:
             - name: FORCE
               value: "true"
             {{- end }}
+            {{- if and (eq $step "prepare") (not (include "holdfast.plaintext" .)) }}
+            - name: PLAINTEXT_REFUSAL
+              value: {{ include "holdfast.choosePlaintext" . | quote }}
+            {{- end }}
             {{- with and (eq $step "prepare") (include "holdfast.generatedSecrets" .) }}
             - name: GENERATED_SECRETS
               value: {{ quote . }}

@@ -36,8 +36,18 @@
 {{- $policies = append $policies $keys -}}
 {{- end -}}
 
+{{- /* The chart of 0.11.0 opened Redis without asking. For a tool that only renders, the prepare Job makes this check. */ -}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
+{{- $variables := list -}}
+{{- range dig "spec" "template" "spec" "containers" list $installed -}}
+{{- range .env }}{{ $variables = append $variables .name }}{{ end -}}
+{{- end -}}
+{{- if and (has "HOLDFAST_REDIS" $variables) (not (has "HOLDFAST_REDIS_PLAINTEXT" $variables)) (not (include "holdfast.plaintext" .)) -}}
+{{- fail (include "holdfast.choosePlaintext" .) -}}
+{{- end -}}
+
 {{- /* Volumes outlive a release. A tool that only renders finds none. */ -}}
-{{- $isRunning := dig "spec" "replicas" 0 (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) -}}
+{{- $isRunning := dig "spec" "replicas" 0 $installed -}}
 {{- $keys := include "holdfast.keysSecret" . -}}
 {{- $needsKeys := and .Values.encryption.enabled (not (lookup "v1" "Secret" .Release.Namespace $keys)) -}}
 {{- range $ordinal := until 7 -}}

@@ -33,8 +33,10 @@ spec:
         {{- toYaml . | nindent 8 }}
       ports:
         - port: 7400
+        {{- if include "holdfast.servesRedis" $ }}
         - port: 6379
         - port: 26379
+        {{- end }}
     {{- end }}
     {{- with .Values.networkPolicy.httpClients }}
     - from:

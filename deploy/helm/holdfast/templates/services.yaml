@@ -12,10 +12,12 @@ spec:
       port: 7400
       targetPort: holdfast
       appProtocol: tcp
+    {{- if include "holdfast.servesRedis" . }}
     - name: redis
       port: 6379
       targetPort: redis
       appProtocol: tcp
+    {{- end }}
     {{- if .Values.tls.enabled }}
     - name: https
       port: 8400
@@ -44,6 +46,7 @@ spec:
       port: 8400
       targetPort: http
       appProtocol: {{ ternary "https" "http" .Values.tls.enabled }}
+    {{- if include "holdfast.servesRedis" . }}
     - name: redis
       port: 6379
       targetPort: redis
@@ -52,3 +55,4 @@ spec:
       port: 26379
       targetPort: sentinel
       appProtocol: tcp
+    {{- end }}

@@ -1,8 +1,8 @@
 {{- $name := include "holdfast.fullname" . -}}
 {{- $scheme := ternary "HTTPS" "HTTP" .Values.tls.enabled -}}
 {{- range .Values.extraEnv -}}
-{{- if regexMatch "^(NAMESPACE|HOLDFAST_(NAME|DATA|LISTEN|HTTP|ADVERTISE|JOIN|EXPECT|REPLACE_LOST|TOKEN_FILE|AUTH|REDIS|REDIS_SENTINEL|(HTTP|REDIS)_(CERT|KEY)|ENCRYPTION_KEY_FILE|BACKUP_(DIR|EVERY|KEEP)))$" .name -}}
-{{- fail (printf "extraEnv cannot set %s, because the chart depends on it: remove it, and see values.yaml for TLS, encryption and backups" .name) -}}
+{{- if regexMatch "^(NAMESPACE|HOLDFAST_(NAME|DATA|LISTEN|HTTP|ADVERTISE|JOIN|EXPECT|REPLACE_LOST|TOKEN_FILE|AUTH|REDIS|REDIS_(SENTINEL|PLAINTEXT)|(HTTP|REDIS)_(CERT|KEY)|ENCRYPTION_KEY_FILE|BACKUP_(DIR|EVERY|KEEP)))$" .name -}}
+{{- fail (printf "extraEnv cannot set %s, because the chart depends on it: remove it, and see values.yaml for TLS, plaintext, encryption and backups" .name) -}}
 {{- end -}}
 {{- end -}}
 apiVersion: apps/v1
@@ -90,13 +90,17 @@ spec:
               value: "true"
             - name: HOLDFAST_TOKEN_FILE
               value: /etc/holdfast/token
-            # A sidecar's connections come from loopback.
+            # An image of 0.11.0 would otherwise give all rights to a sidecar, which connects from loopback.
             - name: HOLDFAST_AUTH
               value: always
+            {{- if include "holdfast.servesRedis" . }}
             - name: HOLDFAST_REDIS
               value: "[::]:6379"
             - name: HOLDFAST_REDIS_SENTINEL
               value: "[::]:26379"
+            - name: HOLDFAST_REDIS_PLAINTEXT
+              value: {{ include "holdfast.plaintext" . | default "false" | quote }}
+            {{- end }}
             {{- if .Values.tls.enabled }}
             {{- range list "HTTP" "REDIS" }}
             - name: HOLDFAST_{{ . }}_CERT
@@ -125,10 +129,12 @@ spec:
               containerPort: 7400
             - name: http
               containerPort: 8400
+            {{- if include "holdfast.servesRedis" . }}
             - name: redis
               containerPort: 6379
             - name: sentinel
               containerPort: 26379
+            {{- end }}
           # Succeeds while data is loading, so a slow start causes no restart.
           livenessProbe:
             httpGet:

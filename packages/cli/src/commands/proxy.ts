@@ -21,7 +21,7 @@ import {
   sizeOption,
   usageError,
 } from '../parse.ts';
-import { clientCaOption, idleTimeoutOption } from '../redis-listener-options.ts';
+import { clientCaOption, idleTimeoutOption, plaintextOption } from '../redis-listener-options.ts';
 import { type SettingsFile, watchSettingsFile } from '../settings-file.ts';
 import { readSecrets } from '../token-file.ts';
 import { isProxyInImage } from '../unknown-variables.ts';
@@ -32,7 +32,7 @@ const TOKEN_CHECK_MS = 2_000;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 const TOKEN_HINT = 'create a token with: holdfast token create NAME --role app';
 const LOOPBACK_HINT =
-  'the proxy listens only on the loopback interface of its container or pod; for a published port or other containers, specify --redis [::]:6379';
+  'the proxy listens only on the loopback interface of its container or pod; for a published port or other containers, specify --redis [::]:6379, with TLS or --redis-plaintext';
 
 interface ProxyOptions {
   readonly node?: readonly string[];
@@ -40,6 +40,7 @@ interface ProxyOptions {
   readonly redis?: string;
   readonly redisCert?: string;
   readonly redisKey?: string;
+  readonly redisPlaintext?: true;
   readonly redisClientCa?: string;
   readonly redisIdleTimeout?: number;
   readonly redisCluster?: boolean;
@@ -72,6 +73,7 @@ export function proxyCommand(io: Io): Command {
     )
     .option('--redis-cert <file>', 'TLS certificate chain for the Redis listener (PEM)', pathOption('--redis-cert'))
     .option('--redis-key <file>', 'private key of that certificate (PEM)', pathOption('--redis-key'))
+    .addOption(plaintextOption())
     .addOption(clientCaOption())
     .addOption(idleTimeoutOption())
     .option('--redis-cluster', 'answer as a Redis Cluster of one shard, for clients in cluster mode')
@@ -124,7 +126,7 @@ async function runProxy(
   const log = nodeLogger(io, options.logLevel, options.json === true);
   for (const problem of ignoredVariables) log('warn', problem);
   const { redis: listen = DEFAULT_REDIS, redisCert: certificateFile, redisKey: keyFile, localTokenFile } = options;
-  const { redisClientCa: clientCaFile, redisIdleTimeout: idleTimeoutMs } = options;
+  const { redisClientCa: clientCaFile, redisIdleTimeout: idleTimeoutMs, redisPlaintext: plaintext } = options;
   const fd = inheritedDescriptor(io.env);
   if (options.socketMode !== undefined && fd !== undefined)
     throw usageError(
@@ -147,7 +149,7 @@ async function runProxy(
     log,
     ...localToken,
     ignoredSettings: () => [...ignoredVariables, ...(fileProblems?.() ?? [])],
-    redis: { listen, ...definedOf({ certificateFile, keyFile, clientCaFile, idleTimeoutMs }) },
+    redis: { listen, ...definedOf({ certificateFile, keyFile, clientCaFile, idleTimeoutMs, plaintext }) },
     inherited: fd === undefined ? undefined : { fd, expected: options.redis },
     socketMode: options.socketMode,
     http: options.http,

@@ -111,6 +111,7 @@ function redisOf(options: StartOptions): Pick<NodeSettings, 'redis'> {
     sentinelAdvertise: redisSentinelAdvertise,
     sentinelName,
     idleTimeoutMs: redisIdleTimeout,
+    plaintext: options.redisPlaintext,
   });
   return { redis: { listen: redis, ...optional, ...tlsOf(redisCert, redisKey, redisClientCa) } };
 }

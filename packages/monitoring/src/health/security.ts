@@ -24,11 +24,6 @@ function risks({ nodes }: JudgedCluster): TitledFinding[] {
     const text = `The root secret of ${weak} is weak and can be guessed offline. Rotate to a random one.`;
     found.push(notice('root-secret-weak', text, 'openssl rand -hex 32'));
   }
-  const plaintext = where('redisPlaintext', true);
-  if (plaintext) {
-    const text = `Redis clients send tokens and data to ${plaintext} unencrypted. Set --redis-cert and --redis-key.`;
-    found.push(notice('redis-plaintext', text));
-  }
   return found;
 }
 

@@ -179,6 +179,7 @@ export class Gateways {
       sentinelAddress: () =>
         this.#current.node === undefined ? null : this.#sentinelAddress(this.#current.node.advertised),
       certificate: listener.certificate,
+      plaintext: redis.plaintext,
       topology: () => this.#topology(redis.advertise ?? listener.address),
       listedName: redis.sentinelName,
       names: this.#masterNames,

@@ -1,5 +1,4 @@
 /** Sets up the authenticator that all listeners of a node share, and reports risky settings. */
-import { isLoopback, splitHostPort } from '@holdfast/base';
 import { type AuditLog, Authenticator } from '@holdfast/frontend';
 import type { Meters } from '@holdfast/monitoring';
 import { computeAuthCode, invalid } from '@holdfast/protocol';
@@ -16,7 +15,7 @@ export function createAuthenticator(
   { info }: Meters,
   audit: AuditLog,
 ): Authenticator {
-  const { token, nextToken, staleReadGraceMs = 0, redis, log } = config;
+  const { token, nextToken, staleReadGraceMs = 0, log } = config;
   const mode = config.auth ?? (token === undefined ? 'remote' : 'always');
   if (mode !== 'remote' && mode !== 'always') throw invalid(`invalid --auth: ${mode}`, 'specify remote or always');
   if (token === undefined && mode === 'always') {
@@ -32,14 +31,10 @@ export function createAuthenticator(
     onRefusal: ({ tokenName, address, problem }) => audit.refusal(tokenName, address, problem),
   });
   if (token !== undefined) useRootSecrets(authenticator, log, token, nextToken);
-  const redisPlaintext =
-    redis !== undefined && redis.certificateFile === undefined && !isLoopback(splitHostPort(redis.listen).host);
-  if (redisPlaintext) log('warn', 'Redis clients send tokens and data unencrypted; use --redis-cert and --redis-key');
   info.provide('authentication', () => ({
     authAlways: mode === 'always',
     rootSecretFingerprints: authenticator.rootSecrets.map(fingerprintOf),
     rootSecretWeak: authenticator.rootSecrets.some(isWeak),
-    redisPlaintext,
   }));
   return authenticator;
 }

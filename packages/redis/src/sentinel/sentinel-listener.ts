@@ -23,6 +23,8 @@ export interface SentinelBackend {
   readonly sentinelAddress: () => string | null;
   /** The Redis listener's certificate. */
   readonly certificate: ServedCertificate | undefined;
+  /** With a certificate, whether clients on other hosts may still connect without TLS. */
+  readonly plaintext?: boolean | undefined;
   readonly topology: () => Topology;
   /** The master's name in SENTINEL MASTERS, ROLE and INFO. Default: `mymaster`. */
   readonly listedName?: string | undefined;
@@ -60,8 +62,8 @@ export class SentinelListener {
       onName: (name) => names.add(name),
     };
     const accept = (socket: Socket): void => this.accept(socket);
-    const { certificate } = backend;
-    server.on('connection', certificate === undefined ? accept : withOptionalTls(certificate, slots, accept));
+    const { certificate, plaintext = false } = backend;
+    server.on('connection', certificate === undefined ? accept : withOptionalTls(certificate, plaintext, slots, accept));
   }
 
   /** @throws {RequestError} VALIDATION */
