@@ -257,20 +257,8 @@ describe('the Helm chart', function () {
     assert.deepEqual(generated(supplied), [[], undefined]);
   });
 
-  it('has the same defaults when the values of 0.5.0 are reused', () => {
-    const added = ['tokens', 'policies', 'awaitRestore', 'offsiteBackup', 'platformAssignsIds', 'podLabels', 'jobs'];
-    const old = { ...Object.fromEntries(added.map((key) => [key, null])), networkPolicy: { extraIngress: null } };
-    assert.equal(render(old).text, render({}).text);
-    const { offsiteBackup } = parse(block('Back up off site', 2));
-    const unset = Object.keys(parse(readFileSync(join(chart, 'values.yaml'), 'utf8')).offsiteBackup).map((key) => [
-      key,
-      null,
-    ]);
-    const values = { ...EVERY_OPTION, offsiteBackup };
-    assert.equal(
-      render({ ...values, offsiteBackup: { ...Object.fromEntries(unset), ...offsiteBackup } }).text,
-      render(values).text,
-    );
+  it('has the same defaults when the values of 0.11.0 are reused', () => {
+    assert.equal(render({ redis: null }).text, render({}).text);
   });
 
   it('sets the declared policies before it creates a token', async () => {

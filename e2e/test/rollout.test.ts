@@ -156,10 +156,6 @@ describe('the rollout Job with ready pods', () => {
     assert.match(await decideIf(refusal), /^waiting: holdfast drain holdfast-2 --dry-run: .*disk space.*rollout.force/);
     assert.equal(await decideIf(refusal, { FORCE: 'true' }), 'evicted holdfast-2');
   });
-
-  it('continues in an image that lacks the check', async () => {
-    assert.equal(await decideIf("unknown option '--dry-run'"), 'evicted holdfast-2');
-  });
 });
 
 describe('the prepare Job of an existing release', () => {

@@ -84,7 +84,7 @@ function whyPending({ phase, conditions = [], containerStatuses = [] }) {
   return cause?.message ?? cause?.reason ?? 'no reason is known yet';
 }
 
-/** A ready pod may forward its requests while it catches up, and one of 0.4.0 may be a learner. */
+/** A ready pod may forward its requests while it catches up. */
 function requireVoters({ leader, nodes }, pods, index = 0) {
   if (leader === null) throw new Error('the cluster has no leader');
   for (const pod of pods) {
@@ -98,8 +98,6 @@ function requireVoters({ leader, nodes }, pods, index = 0) {
 /** Only checks, because the pod must keep its clients until the Services have dropped it. Its preStop hook drains it. */
 async function requireSafeStop(pod) {
   await holdfast('drain', pod, '--dry-run').catch((error) => {
-    // A rollback may run this script in an image before 0.8.0.
-    if (/unknown option.*--dry-run/.test(error.message)) return;
     throw new Error(`${error.message}; the value rollout.force overrides this check`);
   });
 }

@@ -6,7 +6,7 @@
 {{- $name -}}
 {{- end -}}
 
-{{/* A selector can never change. This one tells releases apart, and also matches the plain manifests of every version. */}}
+{{/* A selector can never change. This one tells releases apart, and also matches the plain manifests. */}}
 {{- define "holdfast.selector" -}}
 app.kubernetes.io/name: {{ include "holdfast.fullname" . }}
 {{- end -}}

@@ -11,7 +11,7 @@ labels:
   {{- with .root.Values.podLabels }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
-{{- with (include "holdfast.jobs" .root | fromYaml).podAnnotations }}
+{{- with .root.Values.jobs.podAnnotations }}
 annotations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -78,7 +78,7 @@ spec:
           command: [node, /etc/holdfast-rollout/rollout.mjs, {{ $step }}, {{ $name }}, "{{ .Values.replicas }}"]
           env:
             {{- include "holdfast.clientEnv" . | nindent 12 }}
-            {{- if (.Values.rollout).force }}
+            {{- if .Values.rollout.force }}
             - name: FORCE
               value: "true"
             {{- end }}
@@ -91,7 +91,7 @@ spec:
               value: {{ quote . }}
             {{- end }}
           resources:
-            {{- toYaml (include "holdfast.jobs" . | fromYaml).resources | nindent 12 }}
+            {{- toYaml .Values.jobs.resources | nindent 12 }}
           volumeMounts:
             - name: script
               mountPath: /etc/holdfast-rollout

@@ -9,7 +9,7 @@ env:
   - name: BACKUP_KEY_FILE
     value: /etc/holdfast-keys/keys
 resources:
-  {{- toYaml (include "holdfast.offsiteBackup" . | fromYaml).resources | nindent 2 }}
+  {{- toYaml .Values.offsiteBackup.resources | nindent 2 }}
 volumeMounts:
   - name: backups
     mountPath: /backups
@@ -28,7 +28,7 @@ volumeMounts:
 
 {{/* It gets neither the root secret nor the keys. */}}
 {{- define "holdfast.rcloneContainer" -}}
-{{- $backup := include "holdfast.offsiteBackup" . | fromYaml -}}
+{{- $backup := .Values.offsiteBackup -}}
 image: {{ quote $backup.image }}
 {{ include "holdfast.anyContainer" . }}
 envFrom:
@@ -60,7 +60,7 @@ volumeMounts:
 {{ include "holdfast.rootSecretVolume" . }}
 - name: keys
   secret:
-    secretName: {{ required "off-site backups are encrypted: set offsiteBackup.keysSecret to a Secret with a key file under the key `keys`, and keep a copy elsewhere" (include "holdfast.offsiteBackup" . | fromYaml).keysSecret | quote }}
+    secretName: {{ required "off-site backups are encrypted: set offsiteBackup.keysSecret to a Secret with a key file under the key `keys`, and keep a copy elsewhere" .Values.offsiteBackup.keysSecret | quote }}
     defaultMode: 256
 - name: script
   configMap:
@@ -82,7 +82,7 @@ spec:
       {{- include "holdfast.containerSettings" . | nindent 6 }}
       args: [version]
       resources:
-        {{- toYaml (include "holdfast.jobs" . | fromYaml).resources | nindent 8 }}
+        {{- toYaml .Values.jobs.resources | nindent 8 }}
       volumeMounts:
         - name: backups
           mountPath: /backups
@@ -93,7 +93,7 @@ spec:
 {{- end -}}
 
 {{- define "holdfast.alertAfterSeconds" -}}
-{{- $age := (include "holdfast.offsiteBackup" . | fromYaml).alertAfter -}}
+{{- $age := .Values.offsiteBackup.alertAfter -}}
 {{- $unitSeconds := dict "us" 0.000001 "ms" 0.001 "s" 1 "m" 60 "h" 3600 "d" 86400 -}}
 {{- $seconds := 0 -}}
 {{- range regexFindAll "[0-9.]+[a-z]+" $age -1 -}}

@@ -7,7 +7,7 @@
 {{- fail "image.repository ends with a tag: move it to image.tag" -}}
 {{- end -}}
 {{- range $part, $key := dict "tls" "existingSecret" "encryption" "existingSecret" "backup" "existingClaim" "offsiteBackup" "remote" -}}
-{{- $values := get $.Values $part | default dict -}}
+{{- $values := get $.Values $part -}}
 {{- if and (get $values $key) (not $values.enabled) -}}
 {{- fail (printf "%s.%s has no effect without %s.enabled: set both or neither" $part $key $part) -}}
 {{- end -}}

@@ -21,7 +21,7 @@ spec:
                   - {{ $name }}
                   - {{ $name }}-rollout
                   - {{ $name }}-tokens
-                  {{- if (include "holdfast.offsiteBackup" . | fromYaml).enabled }}
+                  {{- if .Values.offsiteBackup.enabled }}
                   - {{ $name }}-offsite-backup
                   - {{ $name }}-restore
                   {{- end }}

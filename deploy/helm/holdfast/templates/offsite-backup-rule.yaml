@@ -1,4 +1,4 @@
-{{- $backup := include "holdfast.offsiteBackup" . | fromYaml -}}
+{{- $backup := .Values.offsiteBackup -}}
 {{- $metrics := .Values.metrics -}}
 {{- /* Unlike the other rules, this one belongs to its release, so a ServiceMonitor alone turns it on too. */ -}}
 {{- if and $backup.enabled (or $metrics.prometheusRule.enabled $metrics.serviceMonitor.enabled) -}}

@@ -1,4 +1,4 @@
-{{- $backup := include "holdfast.offsiteBackup" . | fromYaml -}}
+{{- $backup := .Values.offsiteBackup -}}
 {{- if $backup.enabled -}}
 {{- $name := printf "%s-offsite-backup" (include "holdfast.fullname" .) -}}
 {{- $part := dict "root" . "part" "offsite-backup" -}}

@@ -1,4 +1,4 @@
-{{- if and .Values.awaitRestore (include "holdfast.offsiteBackup" . | fromYaml).enabled -}}
+{{- if and .Values.awaitRestore .Values.offsiteBackup.enabled -}}
 {{- $name := printf "%s-restore" (include "holdfast.fullname" .) -}}
 # An idle pod with the backup job's programs and Secrets, in which an operator downloads and restores a chain.
 apiVersion: apps/v1

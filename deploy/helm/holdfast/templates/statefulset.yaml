@@ -19,7 +19,6 @@ spec:
   # A rolling update would delete a pod while another is down. The rollout Job replaces the pods instead.
   updateStrategy:
     type: OnDelete
-    rollingUpdate: null
   # The pause between two pods of a rollout.
   minReadySeconds: 10
   selector:
@@ -165,13 +164,11 @@ spec:
             # Services take a moment to drop a deleted pod. Until then it must accept connections, and send no client away.
             preStop:
               exec:
-                # The pod stops whatever the check finds. The second command is for images before 0.8.0, which lack --force.
+                # The pod stops whatever the check finds.
                 command:
                   - sh
                   - -c
-                  - >-
-                    sleep 5; holdfast drain "$HOLDFAST_NAME" --timeout 10s --force ||
-                    { [ $? = 2 ] && holdfast drain "$HOLDFAST_NAME" --timeout 10s; } || true
+                  - sleep 5; holdfast drain "$HOLDFAST_NAME" --timeout 10s --force || true
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:

@@ -59,7 +59,7 @@ spec:
           env:
             {{- include "holdfast.clientEnv" . | nindent 12 }}
           resources:
-            {{- toYaml (include "holdfast.jobs" . | fromYaml).resources | nindent 12 }}
+            {{- toYaml .Values.jobs.resources | nindent 12 }}
           {{- $secrets := list }}
           {{- range .Values.tokens }}{{ $secrets = append $secrets .existingSecret | uniq }}{{ end }}
           volumeMounts:
