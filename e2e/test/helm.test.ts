@@ -9,7 +9,11 @@ import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { PolicyRule } from 'kubernetes-types/rbac/v1.js';
 import { parse, parseAllDocuments } from 'yaml';
 import { parseDurationMs } from '../../packages/api-json/src/parse-units.ts';
+import { tokenCommand } from '../../packages/cli/src/commands/token.ts';
+import { policyCommand } from '../../packages/cli/src/commands/policy.ts';
+import { exitCodes } from '../../packages/cli/src/exit-codes.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
+import { isTokenName, POLICIES_MAX } from '../../packages/protocol/src/index.ts';
 import { hasPromtool, promtool } from '../../test-kit/src/promtool.ts';
 import { skip } from '../../test-kit/src/skip.ts';
 import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
@@ -288,6 +292,23 @@ describe('the Helm chart', function () {
     );
   });
 
+  it('goes on with the other tokens after a revoked one, but after no other failure', () => {
+    const tokens = ['a', 'b', 'c'].map((name) => ({ name, role: 'app', existingSecret: name }));
+    const { metadata, spec } = render({ tokens }).named('Job', 'holdfast-tokens');
+    // The Secrets are not mounted here.
+    const script = spec.template.spec.containers[0].command[2].replaceAll('! -s', '-z');
+    const run = (code: number) => {
+      const mock = `holdfast() { for name; do :; done; printf $name; [ $name != b ] || return ${code}; }`;
+      const { status, stdout } = spawnSync('sh', ['-ec', `${mock}\n${script}`], options);
+      return [status, stdout];
+    };
+    assert.deepEqual(run(exitCodes.needsAttention), [0, 'abc']);
+    assert.deepEqual(run(exitCodes.usage), [1, 'ab']);
+    assert.match(metadata.annotations['helm.sh/hook-output-log-policy'], /hook-succeeded/);
+    for (const tool of ['helm.sh', 'argocd.argoproj.io'])
+      assert.doesNotMatch(metadata.annotations[`${tool}/hook-delete-policy`], /succeeded/i, 'the log stays');
+  });
+
   it('replaces the tokens and the backup job with a restore pod while it awaits a restore', () => {
     const [usual = [], awaiting = []] = [false, true].map((awaitRestore) =>
       render({ ...EVERY_OPTION, awaitRestore }).all.map(
@@ -423,6 +444,37 @@ describe('the Helm chart', function () {
       'runAsNonRoot',
       'seccompProfile',
     ]);
+  });
+});
+
+describe("the schema of the chart's values", () => {
+  const { tokens, policies } = JSON.parse(readFileSync(join(chart, 'values.schema.json'), 'utf8')).properties;
+  for (const [{ items }, parent, name, own, unused] of [
+    [tokens, tokenCommand, 'create', ['name', 'existingSecret', 'key'], ['fromFile']],
+    [policies, policyCommand, 'set', ['pattern'], []],
+  ] as const) {
+    const command = parent(new FakeIo()).commands.find((one) => one.name() === name) ?? assert.fail(name);
+    it(`has the options, choices and ranges of ${command.parent?.name()} ${name}`, () => {
+      const others: readonly string[] = ['node', 'timeout', 'tokenFile', 'json', ...unused];
+      const options = command.options.filter((option) => !option.hidden && !others.includes(option.attributeName()));
+      const names = options.map((option) => option.attributeName());
+      assert.deepEqual(Object.keys(items.properties).sort(), [...own, ...names].sort());
+      for (const option of options) {
+        const { enum: choices, minimum, maximum } = items.properties[option.attributeName()];
+        assert.deepEqual(choices, option.argChoices, option.long);
+        for (const [limit, beyond] of [[minimum, minimum - 1], [maximum, maximum + 1]]) {
+          if (limit === undefined) continue;
+          assert.equal(option.parseArg?.(`${limit}`, undefined), limit, option.long);
+          assert.throws(() => option.parseArg?.(`${beyond}`, undefined), option.long);
+        }
+      }
+    });
+  }
+
+  it('has the limits of the cluster', () => {
+    assert.equal(policies.maxItems, POLICIES_MAX);
+    for (const name of ['a', 'A-b_9', 'a'.repeat(48), 'a'.repeat(49), '-a', 'a.b', ''])
+      assert.equal(new RegExp(tokens.items.properties.name.pattern).test(name), isTokenName(name), name);
   });
 });
 

@@ -42,6 +42,30 @@ describe('a token that the operator supplies', function () {
     assert.equal((await runAs(file, 'store shop:a 1')).code, 0);
   });
 
+  it('stays revoked through a repeated deployment, a restart and a restore, and its name can get a new secret', async () => {
+    const [file, backup] = [await generate('leaked'), join(cluster.directory, 'backup')];
+    const create = `token create leaked --role app --from-file ${file}`;
+    const succeed = async (line: string): Promise<void> => {
+      const { code, stderr } = await runAs(secret, line);
+      assert.equal(code, 0, stderr);
+    };
+    const assertRevoked = async (): Promise<void> => {
+      const { code, stdout, stderr } = await runAs(secret, create);
+      assert.deepEqual([code, stdout], [10, 'revoked leaked\n']);
+      assert.match(stderr, /was revoked.*holdfast token generate leaked/);
+    };
+    for (const line of [create, `backup create ${backup}`, 'token revoke leaked']) await succeed(line);
+    await assertRevoked();
+    await cluster.nodes[0]?.stop();
+    await cluster.nodes[0]?.start();
+    await succeed(`restore ${backup} --replace --yes`);
+    await assertRevoked();
+    const renewed = await generate('leaked');
+    await succeed(create.replace(file, renewed).replace('role app', 'role read'));
+    await assertRevoked();
+    assert.deepEqual([(await runAs(file, 'count')).code, (await runAs(renewed, 'count')).code], [7, 0]);
+  });
+
   it('is not revived after it has expired', async () => {
     const create = `token create old --role read --json --from-file ${await generate('old')} --expires`;
     assert.equal(JSON.parse((await runAs(secret, `${create} 1ms`)).stdout).created, true);

@@ -28,7 +28,8 @@ auth:
   # A Secret with the root secret under the key `token`. If empty, one is generated and never deleted.
   existingSecret: ""
 
-# Tokens from `holdfast token generate`, which every install and upgrade creates. Removing one here does not revoke it.
+# Tokens from `holdfast token generate`, which every install and upgrade creates, unless they were revoked.
+# Removing one here does not revoke it.
 #   - name: web-a
 #     role: app
 #     existingSecret: web-holdfast

@@ -84,13 +84,12 @@ export async function declaredTokens(user: Workspace): Promise<string> {
   await apply(both.replace(/.*web-a.*\n/, ''));
   assert.deepEqual(await names(), ['web-a', 'web-b'], 'leaving the list revokes nothing');
 
-  // While the old Secret exists, only the chart keeps a rollback from creating its token.
-  const [revoke = '', deleteSecret = ''] = block('Rotate a token', 2).split('\n');
-  await user.run(revoke);
+  await user.run(block('Rotate a token', 2));
   await user.run(replaced(block('Roll back'), 'holdfast', `holdfast ${withBoth}`));
+  await apply(both);
+  assert.match(await user.run('kubectl logs job/holdfast-tokens'), /revoked web-a.*unchanged web-b/s);
   assert.deepEqual(await names(), ['web-b']);
   await untilRefused(old);
-  await user.run(deleteSecret);
   assert.deepEqual(await user.podIds(), pods, 'no node restarts');
   return await load.check();
 }

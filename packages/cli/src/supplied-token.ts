@@ -3,6 +3,7 @@ import {
   type CreateTokenCommand,
   isRequestError,
   isTokenExpired,
+  revokedToken,
   type TokenInfo,
   tokenNameOf,
 } from '@holdfast/protocol';
@@ -25,7 +26,8 @@ export async function readSuppliedToken(path: string, name: string, warn: (text:
 
 /**
  * Returns the existing token named `wanted.name`, if any.
- * @throws {RequestError} VALIDATION if it has different rights or, unless expired, a different secret
+ * @throws {RequestError} VALIDATION if it has different rights or, unless expired, a different secret; that failure is
+ *   `revokedToken` if the supplied token was revoked
  */
 export async function findSuppliedToken(
   io: Io,
@@ -38,16 +40,26 @@ export async function findSuppliedToken(
   const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
   const listed = items.find((item) => item.name === name);
   if (listed === undefined) return undefined;
-  const hint = `generate a token with another name, or first run: holdfast token revoke ${name}`;
+  const hint = `generate a new token, and give it another name, or first run: holdfast token revoke ${name}`;
+  const isExpired = isTokenExpired(listed, client.clusterNowMs() ?? io.nowMs());
+  if (!isExpired && !(await isAccepted(io, options, token))) {
+    // The name may have got a new secret after this one was revoked. Only the refusal to create it shows that.
+    return client.execute<'create-token'>(wanted).catch((error: unknown) => {
+      if (isRevokedToken(error) || !isRequestError(error) || error.code !== 'VALIDATION') throw error;
+      throw usageError(`the token ${name} exists with another secret`, `use another name, or first run: holdfast token revoke ${name}`);
+    });
+  }
   if (rightsOf(listed) !== rightsOf(wanted))
     throw usageError(`the token ${name} exists with other rights: ${rightsOf(listed)}`, hint);
   const warn = warningsOf(io, options);
-  if (isTokenExpired(listed, client.clusterNowMs() ?? io.nowMs())) warn(`the token ${name} has expired; ${hint}`);
-  else if (!(await isAccepted(io, options, token)))
-    throw usageError(`the token ${name} exists with another secret`, hint);
+  if (isExpired) warn(`the token ${name} has expired; ${hint}`);
   else if (listed.expiresAt !== (wanted.validMs === null ? null : listed.createdAt + wanted.validMs))
     warn(`the token ${name} keeps the expiry with which it was created`);
   return listed;
+}
+
+export function isRevokedToken(error: unknown): boolean {
+  return isRequestError(error) && error.message === revokedToken.problem;
 }
 
 function rightsOf(token: TokenInfo | CreateTokenCommand): string {

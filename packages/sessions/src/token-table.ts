@@ -1,4 +1,5 @@
 /** The tokens of the cluster, oldest first. An expired token stays until its name is reused or the table is full. */
+import { compareBytes } from '@holdfast/base';
 import {
   type CreateTokenCommand,
   type Fields,
@@ -6,12 +7,15 @@ import {
   isTokenExpired,
   type Packed,
   parts,
+  RequestError,
   type RevokeTokenCommand,
+  revokedToken,
   TOKENS_MAX,
   type TokenInfo,
   type TokenRecord,
   tokenRecordPart,
 } from '@holdfast/protocol';
+import type { RevokedTokens } from './revoked-tokens.ts';
 
 export class TokenTable {
   readonly #byName = new Map<string, TokenRecord>();
@@ -36,8 +40,16 @@ export class TokenTable {
     return Array.from(this.#byName.values(), ({ storedKey: _stored, serverKey: _server, ...info }) => info);
   }
 
-  /** @throws {RequestError} VALIDATION, before anything is changed */
-  create({ name, role, prefix, db, validMs, storedKey, serverKey }: CreateTokenCommand, timeMs: number): TokenInfo {
+  /**
+   * @param revoked undefined if the active version does not remember revoked tokens
+   * @throws {RequestError} VALIDATION, before anything is changed
+   */
+  create(command: CreateTokenCommand, timeMs: number, revoked: RevokedTokens | undefined): TokenInfo {
+    const { name, role, prefix, db, validMs, storedKey, serverKey } = command;
+    const hasExpired = (token: TokenRecord): boolean =>
+      isTokenExpired(token, timeMs) && compareBytes(token.storedKey, storedKey) === 0;
+    if (revoked !== undefined && (revoked.has(command) || [...this.#byName.values()].some(hasExpired)))
+      throw new RequestError(revokedToken);
     const existing = this.#byName.get(name);
     if (existing !== undefined && !isTokenExpired(existing, timeMs)) {
       throw invalid(
@@ -45,19 +57,25 @@ export class TokenTable {
         `use another name, or first run: holdfast token revoke ${name}`,
       );
     }
-    this.#byName.delete(name);
+    this.#remove(name, revoked);
     if (this.#byName.size >= TOKENS_MAX) {
       const expired = this.list().find((token) => isTokenExpired(token, timeMs));
       if (expired === undefined) throw invalid(`the limit of ${TOKENS_MAX} tokens is reached`, 'revoke unused tokens');
-      this.#byName.delete(expired.name);
+      this.#remove(expired.name, revoked);
     }
     const info = { name, role, prefix, db, createdAt: timeMs, expiresAt: validMs === null ? null : timeMs + validMs };
     this.#add({ ...info, storedKey, serverKey });
     return info;
   }
 
-  revoke({ name }: RevokeTokenCommand): { readonly revoked: boolean } {
-    return { revoked: this.#byName.delete(name) };
+  revoke({ name }: RevokeTokenCommand, revoked: RevokedTokens | undefined): { readonly revoked: boolean } {
+    return { revoked: this.#remove(name, revoked) };
+  }
+
+  #remove(name: string, revoked: RevokedTokens | undefined): boolean {
+    const token = this.#byName.get(name);
+    if (token !== undefined) revoked?.add(token);
+    return this.#byName.delete(name);
   }
 
   #add(token: TokenRecord): void {

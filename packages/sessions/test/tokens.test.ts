@@ -1,6 +1,6 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { type CreateTokenCommand, checkCommand, TOKENS_MAX, verifierOf } from '@holdfast/protocol';
+import { type CreateTokenCommand, checkCommand, REVOKED_TOKENS_MAX, revokedToken, sinceVersion, TOKENS_MAX, verifierOf } from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';
 import { type Driven, each, openAtVersion, options, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -80,5 +80,62 @@ describe('token table', () => {
       create('web', { storedKey: new Uint8Array(0) }),
     ];
     for (const command of invalid) assert.throws(() => checkCommand(command), { name: 'RequestError' });
+  });
+});
+
+describe('a token that has ended', () => {
+  const revoke = (name: string) => ({ type: 'revoke-token', name }) as const;
+  const secretOf = (text: string) => verifierOf(Buffer.from(text));
+
+  function assertRefused(node: Driven, timeMs: number, command: CreateTokenCommand): void {
+    const tokens = node.machine.tokens.list();
+    const reply = node.apply(timeMs, command);
+    assert.deepEqual(reply.ok || reply.failure, revokedToken);
+    assert.deepEqual(node.machine.tokens.list(), tokens);
+  }
+
+  it('is not created again under any name or rights, and its name can get a new secret', async () => {
+    const node = await open(sinceVersion.revokedTokens);
+    node.applyAll(10, [create('web'), revoke('web')]);
+    for (const fields of [{}, { name: 'other' }, { role: 'read' }] as const) assertRefused(node, 11, create('web', fields));
+    node.done(12, create('web', secretOf('new')));
+    assertRefused(node, 13, create('web'));
+  });
+
+  it('stays expired, also after it has made room for another', async () => {
+    const node = await open(sinceVersion.revokedTokens);
+    for (let i = 0; i < TOKENS_MAX; i++) node.done(10, create(`t${i}`, { validMs: i < 2 ? 10 : null }));
+    assertRefused(node, 20, create('t0'));
+    assertRefused(node, 20, create('t0', { name: 'other' }));
+    node.done(20, create('t0', secretOf('new')));
+    node.done(20, create('more'));
+    node.done(20, revoke('t0'));
+    for (const name of ['t0', 't1']) assertRefused(node, 21, create(name));
+  });
+
+  it('is remembered in a snapshot until 10,000 later ones have ended, but not in a full backup', async () => {
+    const node = await open(sinceVersion.revokedTokens);
+    const numbered = (number: number): CreateTokenCommand => {
+      const storedKey = Buffer.alloc(32, `${number}.`);
+      return { ...first, storedKey };
+    };
+    const first = create('web');
+    for (let i = 0; i <= REVOKED_TOKENS_MAX; i++) node.applyAll(10, [numbered(i), revoke('web')]);
+    const { chunks } = await takeSnapshot(node.machine);
+    const member = await SessionMachine.install(new TinyEngine(), each(chunks), options);
+    assert.equal(member.stateHash(), node.machine.stateHash());
+    const backup = await node.machine.snapshotChunks({ withoutMembers: true });
+    let sizeBytes = 0;
+    for await (const { length } of backup.chunks) sizeBytes += length;
+    await backup.release();
+    assert.ok(Buffer.concat(chunks).length - sizeBytes >= 16 * REVOKED_TOKENS_MAX);
+    for (const number of [1, REVOKED_TOKENS_MAX]) assertRefused(node, 11, numbered(number));
+    node.done(11, numbered(0));
+  });
+
+  it('is forgotten before version 11, as in the previous release', async () => {
+    const node = await open(sinceVersion.revokedTokens - 1);
+    node.applyAll(10, [create('web'), revoke('web')]);
+    assert.equal(outcome(node, 11, create('web')), 'ok');
   });
 });

@@ -17,12 +17,12 @@ annotations:
 {{- end }}
 {{- end -}}
 
-{{/* Takes the hooks of Helm and of Argo CD, which ignores Helm's annotations where it finds its own. */}}
+{{/* Takes the hooks of Helm and of Argo CD, which ignores Helm's annotations where it finds its own. `isKept` keeps a Job's log. */}}
 {{- define "holdfast.hook" -}}
 helm.sh/hook: {{ .helm }}
-helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+helm.sh/hook-delete-policy: before-hook-creation{{ if not .isKept }},hook-succeeded{{ end }}
 argocd.argoproj.io/hook: {{ .argo }}
-argocd.argoproj.io/hook-delete-policy: BeforeHookCreation,HookSucceeded
+argocd.argoproj.io/hook-delete-policy: BeforeHookCreation{{ if not .isKept }},HookSucceeded{{ end }}
 {{- end -}}
 
 {{/* The variables with which `holdfast` reaches the nodes. It needs the volume below at /etc/holdfast. */}}

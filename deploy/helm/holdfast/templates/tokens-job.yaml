@@ -6,7 +6,7 @@
 {{- $part := dict "root" . "part" "tokens" -}}
 {{- $options := dict "role" "role" "prefix" "prefix" "db" "db" "expires" "expires" "maxSessions" "max-sessions" "maxBytes" "max-bytes" "evictAfter" "evict-after" -}}
 # Sets the declared policies, and then creates the declared tokens, so that no application starts without its policy.
-# It does not run after a rollback, whose list may hold tokens that were revoked since.
+# It skips a token that was revoked, for which `token create` says so and exits with 10.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -15,9 +15,9 @@ metadata:
     {{- include "holdfast.partLabels" $part | nindent 4 }}
   annotations:
     {{- /* In a later wave, Argo CD would first wait for applications that are not healthy without their token. */}}
-    {{- include "holdfast.hook" (dict "helm" "post-install,post-upgrade" "argo" "Sync") | nindent 4 }}
+    {{- include "holdfast.hook" (dict "helm" "post-install,post-upgrade" "argo" "Sync" "isKept" true) | nindent 4 }}
     helm.sh/hook-weight: "1"
-    helm.sh/hook-output-log-policy: hook-failed
+    helm.sh/hook-output-log-policy: hook-failed,hook-succeeded
     argocd.argoproj.io/sync-wave: "0"
 spec:
   backoffLimit: 2
@@ -54,7 +54,7 @@ spec:
               {{- range $token := .Values.tokens }}
               holdfast token create --timeout 5m --from-file /etc/holdfast-tokens/{{ .existingSecret }}/{{ .key | default "token" }}
               {{- range $key, $option := $options }}{{ if hasKey $token $key }} --{{ $option }} {{ include "holdfast.word" (get $token $key) }}{{ end }}{{ end }} -- {{ .name }} &
-              wait $!
+              wait $! || [ $? = 10 ]
               {{- end }}
           env:
             {{- include "holdfast.clientEnv" . | nindent 12 }}

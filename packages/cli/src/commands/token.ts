@@ -14,6 +14,7 @@ import {
 } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient } from '../command.ts';
+import { ExitWith, exitCodes } from '../exit-codes.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { type Output, text } from '../output.ts';
 import { durationOption, integerOption, pathOption, usageError } from '../parse.ts';
@@ -28,7 +29,7 @@ import {
   scopeOf,
   withQuotaOptions,
 } from '../quota-options.ts';
-import { findSuppliedToken, readSuppliedToken } from '../supplied-token.ts';
+import { findSuppliedToken, isRevokedToken, readSuppliedToken } from '../supplied-token.ts';
 
 interface CreateOptions extends ClusterOptions, QuotaOptions {
   readonly role: TokenInfo['role'];
@@ -82,7 +83,7 @@ export function tokenCommand(io: Io): Command {
     .description('Lists the tokens and the quotas of their scopes, without secrets.')
     .action((options: ClusterOptions) => listTokens(io, options));
   const revoke = clusterCommand(io, 'revoke')
-    .description('Revokes a token and closes its connections.')
+    .description('Revokes a token for good, and closes its connections. Its name can be used for a new token.')
     .argument('<name>', 'the name of the token')
     .action((name: string, options: ClusterOptions) => revokeToken(io, name, options));
   return newCommand(io, 'token')
@@ -125,7 +126,7 @@ async function createFromFile(io: Io, name: string, path: string, options: Creat
   const command = commandOf(name, token, options);
   checkCommand(command);
   const scope = scopeOf(command);
-  await withClient(io, options, async (client, output) => {
+  const create = async (client: SessionClient, output: Output): Promise<void> => {
     const find = () => findSuppliedToken(io, options, client, command, token);
     let listed = await find();
     // Set the quota first: applications may already hold the token, and could exceed the quota once the token is valid.
@@ -134,7 +135,7 @@ async function createFromFile(io: Io, name: string, path: string, options: Creat
       listed ??
       (await client.execute<'create-token'>(command).catch(async (error: unknown) => {
         // Another host may have just created the same token, so look it up again.
-        if (isRequestError(error) && error.code === 'VALIDATION') listed = await find();
+        if (isRequestError(error) && error.code === 'VALIDATION' && !isRevokedToken(error)) listed = await find();
         if (listed === undefined) throw error;
         return listed;
       }));
@@ -143,7 +144,18 @@ async function createFromFile(io: Io, name: string, path: string, options: Creat
     else if (created) output.line(`created ${name}`);
     else output.line(`${stateOf(info, output) === 'expired' ? 'expired' : 'unchanged'} ${name}`);
     if (created && !output.json) await warnOfOpenNodes(client, warningsOf(io, options));
-  });
+  };
+  await withClient(io, options, (client, output) =>
+    create(client, output).catch((error: unknown) => {
+      if (!isRevokedToken(error)) throw error;
+      if (output.json) output.document({ name, state: 'revoked', created: false });
+      else output.line(`revoked ${name}`);
+      const advice = `replace it with the output of: holdfast token generate ${name}`;
+      warningsOf(io, options)(`the token in ${path} was revoked or has expired, and is not created again; ${advice}`);
+      // An exit code of its own lets a deployment go on with its other tokens.
+      throw new ExitWith(exitCodes.needsAttention);
+    }),
+  );
 }
 
 /**

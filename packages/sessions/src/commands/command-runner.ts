@@ -12,6 +12,7 @@ import {
   sinceVersion,
 } from '@holdfast/protocol';
 import type { LogIndex } from '@holdfast/raft';
+import { revokedTokensOf } from '../machine-state.ts';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
 import { runDropTombstones } from '../restore/cutoff-command.ts';
 import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
@@ -81,8 +82,8 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'restore-drop': runRestoreDrop,
   'backup-hold': runBackupHold,
   'backup-release': runBackupRelease,
-  'create-token': ({ state, times }, command) => done('create-token', state.tokens.create(command, times.timeMs)),
-  'revoke-token': ({ state }, command) => done('revoke-token', state.tokens.revoke(command)),
+  'create-token': ({ state, times }, command) => done('create-token', state.tokens.create(command, times.timeMs, revokedTokensOf(state))),
+  'revoke-token': ({ state }, command) => done('revoke-token', state.tokens.revoke(command, revokedTokensOf(state))),
   'set-quota': runSetQuota,
   'set-policy': ({ state }, command) => done('set-policy', { existed: state.policies.set(command) }),
   'remove-policy': ({ state }, command) => done('remove-policy', { existed: state.policies.remove(command) }),

@@ -35,11 +35,15 @@ export async function writeAdminState(world: World, cluster: Cluster): Promise<(
     send(revoked, requestId),
     send({ type: 'set-quota', ...quota }),
   ]);
+  const isRemembered = cluster.running.some(({ node }) => node.replica.machine.version >= sinceVersion.revokedTokens);
   if (written.includes(false) || !(await send({ type: 'revoke-token', name: 'revoked' }))) return undefined;
   const hasHelpdesk = await send({ ...creation('helpdesk'), role: 'helpdesk' });
   return async () => {
     // Replay the creation under its old request ID. That must not bring the revoked token back.
     await send(revoked, requestId);
+    // Nor must a repeated deployment, which sends it as a new request.
+    if (isRemembered && (await send(revoked)))
+      throw new Violation('tokens and quotas last', 'a revoked token was created again');
     for (const { machine, node } of cluster.running) {
       const { tokens, quotas } = node.replica.machine;
       const role = tokens.get('helpdesk')?.role;

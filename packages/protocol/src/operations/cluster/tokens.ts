@@ -14,7 +14,7 @@ import {
   text,
   textOrNull,
 } from '../../bytes/parts.ts';
-import { invalid } from '../../errors.ts';
+import { type Failure, invalid } from '../../errors.ts';
 import type { Verifier } from '../../frames/handshake-auth.ts';
 import { isTokenName } from '../../frames/token-format.ts';
 import { checkText } from '../../limits/check-values.ts';
@@ -24,6 +24,8 @@ import { administration, query, write } from '../definition.ts';
 export const tokenRoles = ['monitor', 'helpdesk', 'read', 'app', 'admin'] as const;
 const basicRoles = tokenRoles.filter((role) => role !== 'helpdesk');
 export const TOKENS_MAX = 256;
+/** How many revoked tokens the cluster remembers. */
+export const REVOKED_TOKENS_MAX = 10_000;
 
 /** `root` and `local` stand for callers without a named token, and `default` is Redis's default user. */
 const reservedNames = ['root', 'local', 'default'];
@@ -121,6 +123,13 @@ export const listTokens = query({
 export function isTokenExpired({ expiresAt }: TokenInfo, nowMs: number): boolean {
   return expiresAt !== null && expiresAt <= nowMs;
 }
+
+/** The state machine's refusal to create a token again. Its failures have no `reason`, so clients recognize the text. */
+export const revokedToken: Extract<Failure, { code: 'VALIDATION' }> = {
+  code: 'VALIDATION',
+  problem: 'this token was revoked or has expired, and cannot be created again',
+  hint: 'replace it with the output of: holdfast token generate NAME',
+};
 
 function checkName(name: string): void {
   // The error omits the name, which may be the token itself, given by mistake.
