@@ -17,10 +17,6 @@ spec:
       port: 7400
       targetPort: holdfast
       appProtocol: tcp
-    - name: redis
-      port: 6379
-      targetPort: redis
-      appProtocol: tcp
 ---
 # Stable DNS names. Nodes must find each other before they can be ready.
 apiVersion: v1
@@ -45,14 +41,6 @@ spec:
       port: 8400
       targetPort: http
       appProtocol: http
-    - name: redis
-      port: 6379
-      targetPort: redis
-      appProtocol: tcp
-    - name: sentinel
-      port: 26379
-      targetPort: sentinel
-      appProtocol: tcp
 ---
 # One pod may be evicted at a time. The count is absolute, so that pods which were scaled away by hand count as missing.
 apiVersion: policy/v1
@@ -85,7 +73,6 @@ spec:
   # A rolling update would delete a pod while another is down. The rollout Job replaces the pods instead.
   updateStrategy:
     type: OnDelete
-    rollingUpdate: null
   # The pause between two pods of a rollout.
   minReadySeconds: 10
   selector:
@@ -159,22 +146,14 @@ spec:
               value: "true"
             - name: HOLDFAST_TOKEN_FILE
               value: /etc/holdfast/token
-            # A sidecar's connections come from loopback.
+            # An image of 0.11.0 would otherwise give all rights to a sidecar, which connects from loopback.
             - name: HOLDFAST_AUTH
               value: always
-            - name: HOLDFAST_REDIS
-              value: "[::]:6379"
-            - name: HOLDFAST_REDIS_SENTINEL
-              value: "[::]:26379"
           ports:
             - name: holdfast
               containerPort: 7400
             - name: http
               containerPort: 8400
-            - name: redis
-              containerPort: 6379
-            - name: sentinel
-              containerPort: 26379
           # Succeeds while data is loading, so a slow start causes no restart.
           livenessProbe:
             httpGet:
@@ -205,13 +184,11 @@ spec:
             # Services take a moment to drop a deleted pod. Until then it must accept connections, and send no client away.
             preStop:
               exec:
-                # The pod stops whatever the check finds. The second command is for images before 0.8.0, which lack --force.
+                # The pod stops whatever the check finds.
                 command:
                   - sh
                   - -c
-                  - >-
-                    sleep 5; holdfast drain "$HOLDFAST_NAME" --timeout 10s --force ||
-                    { [ $? = 2 ] && holdfast drain "$HOLDFAST_NAME" --timeout 10s; } || true
+                  - sleep 5; holdfast drain "$HOLDFAST_NAME" --timeout 10s --force || true
           resources:
             limits:
               memory: 2Gi

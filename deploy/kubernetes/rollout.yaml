@@ -120,7 +120,7 @@ data:
       return cause?.message ?? cause?.reason ?? 'no reason is known yet';
     }
 
-    /** A ready pod may forward its requests while it catches up, and one of 0.4.0 may be a learner. */
+    /** A ready pod may forward its requests while it catches up. */
     function requireVoters({ leader, nodes }, pods, index = 0) {
       if (leader === null) throw new Error('the cluster has no leader');
       for (const pod of pods) {
@@ -134,8 +134,6 @@ data:
     /** Only checks, because the pod must keep its clients until the Services have dropped it. Its preStop hook drains it. */
     async function requireSafeStop(pod) {
       await holdfast('drain', pod, '--dry-run').catch((error) => {
-        // A rollback may run this script in an image before 0.8.0.
-        if (/unknown option.*--dry-run/.test(error.message)) return;
         throw new Error(`${error.message}; the value rollout.force overrides this check`);
       });
     }
@@ -176,6 +174,12 @@ data:
 
     async function prepare() {
       const set = await kubernetes('GET', `statefulsets/${name}`);
+      // The chart of 0.11.0 opened Redis without asking. The variable is set until the values say whether plaintext stays.
+      if (process.env.PLAINTEXT_REFUSAL && set !== undefined) {
+        const variables = set.spec.template.spec.containers.flatMap(({ env = [] }) => env.map(({ name }) => name));
+        const isUnasked = variables.includes('HOLDFAST_REDIS') && !variables.includes('HOLDFAST_REDIS_PLAINTEXT');
+        if (isUnasked) fail(process.env.PLAINTEXT_REFUSAL);
+      }
       for (const secret of generatedSecrets) {
         // A new key could not open the volumes, and would hide that the old one is lost.
         if (set === undefined || secret.key !== 'keys') await generateSecret(secret);

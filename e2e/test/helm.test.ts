@@ -9,8 +9,8 @@ import type { NetworkPolicy } from 'kubernetes-types/networking/v1.js';
 import type { PolicyRule } from 'kubernetes-types/rbac/v1.js';
 import { parse, parseAllDocuments } from 'yaml';
 import { parseDurationMs } from '../../packages/api-json/src/parse-units.ts';
-import { tokenCommand } from '../../packages/cli/src/commands/token.ts';
 import { policyCommand } from '../../packages/cli/src/commands/policy.ts';
+import { tokenCommand } from '../../packages/cli/src/commands/token.ts';
 import { exitCodes } from '../../packages/cli/src/exit-codes.ts';
 import { FakeIo } from '../../packages/cli/test/fake-io.ts';
 import { isTokenName, POLICIES_MAX } from '../../packages/protocol/src/index.ts';
@@ -462,7 +462,10 @@ describe("the schema of the chart's values", () => {
       for (const option of options) {
         const { enum: choices, minimum, maximum } = items.properties[option.attributeName()];
         assert.deepEqual(choices, option.argChoices, option.long);
-        for (const [limit, beyond] of [[minimum, minimum - 1], [maximum, maximum + 1]]) {
+        for (const [limit, beyond] of [
+          [minimum, minimum - 1],
+          [maximum, maximum + 1],
+        ]) {
           if (limit === undefined) continue;
           assert.equal(option.parseArg?.(`${limit}`, undefined), limit, option.long);
           assert.throws(() => option.parseArg?.(`${beyond}`, undefined), option.long);

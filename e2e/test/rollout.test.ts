@@ -33,7 +33,11 @@ function runStep(
   variables: readonly string[] = [],
 ): Promise<string> {
   const template = { spec: { containers: [{ env: variables.map((name) => ({ name })) }] } };
-  const set = { metadata: {}, spec: { replicas: 3, template }, status: { updateRevision: 'new', availableReplicas: 3 } };
+  const set = {
+    metadata: {},
+    spec: { replicas: 3, template },
+    status: { updateRevision: 'new', availableReplicas: 3 },
+  };
   let last = '';
   nowMs = 0;
   return new Promise((resolve) => {

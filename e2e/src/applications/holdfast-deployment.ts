@@ -71,7 +71,10 @@ export class HoldfastDeployment extends Deployment {
   }
 
   protected commandsOf({ name, address }: Host): string[][] {
-    const settings = readFromClone('deploy/holdfast.env').replaceAll(/^#(?=HOLDFAST_REDIS(_SENTINEL|_PLAINTEXT)?=)/gm, '');
+    const settings = readFromClone('deploy/holdfast.env').replaceAll(
+      /^#(?=HOLDFAST_REDIS(_SENTINEL|_PLAINTEXT)?=)/gm,
+      '',
+    );
     const variables = replaced(settings, this.replacements).match(/^\w.*/gm) ?? [];
     const node = ['--name', name, '--data', name, '--listen', '0.0.0.0:7400', '--advertise', `${address}:7400`];
     const start = [process.execPath, command, 'start', ...node, '--token-file', this.#tokenFile];

@@ -30,8 +30,7 @@ export async function proveFleet(size: number): Promise<void> {
   await using cluster = await ClusterProcess.start(0);
   const [secret, tokenFile] = [randomBytes(32).toString('hex'), join(cluster.directory, 'secret')];
   await writeFile(tokenFile, secret, { mode: 0o600 });
-  while (cluster.nodes.length < 3)
-    await cluster.add(['--token-file', tokenFile, '--max-memory', '3GiB']);
+  while (cluster.nodes.length < 3) await cluster.add(['--token-file', tokenFile, '--max-memory', '3GiB']);
   const token = (await cluster.run('token', 'create', 'web', '--role', 'app', '--token-file', tokenFile)).trim();
   await settled(cluster, secret);
   const fleet: Fleet[number][] = [];

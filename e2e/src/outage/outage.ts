@@ -33,8 +33,7 @@ export async function proveOutage(lengthS: number): Promise<void> {
   await cluster.add(['--stale-read-grace', `${lengthS + 600}s`]);
   await cluster.add();
   await cluster.add();
-  const restart = (node: NodeProcess): Promise<void> =>
-    node.start(['--token-file', cluster.last.tokenFile]);
+  const restart = (node: NodeProcess): Promise<void> => node.start(['--token-file', cluster.last.tokenFile]);
   await checkFullOutage(cluster.processes, await cluster.createToken('all'), lengthS / 3);
   await checkModes(cluster, lengthS, restart);
   await checkUnconfirmedTokens(cluster, restart);

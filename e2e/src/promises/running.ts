@@ -91,7 +91,10 @@ export async function addRunning(offer: Offer, clone: string): Promise<void> {
   await writeFile(join(scratch.path, 'txn.json'), '{"then":[{"type":"store","id":"t","data":{}}]}');
   await run('key create keys');
   const start = (name: string, flags: string) =>
-    follow('start', `start --name ${name} --data ${name} --encryption-key-file keys --slowlog-threshold 1ms --auth remote ${flags}`);
+    follow(
+      'start',
+      `start --name ${name} --data ${name} --encryption-key-file keys --slowlog-threshold 1ms --auth remote ${flags}`,
+    );
   const n1 = await start('n1', `--listen ${first} --http ${http} --redis ${redis} --redis-sentinel ${sentinel}`);
   const join_ = async (name: string) => start(name, `--listen ${await address()} --http none --join ${first}`);
   const [n2, n3] = await Promise.all([join_('n2'), join_('n3')]);

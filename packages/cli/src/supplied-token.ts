@@ -46,7 +46,10 @@ export async function findSuppliedToken(
     // The name may have got a new secret after this one was revoked. Only the refusal to create it shows that.
     return client.execute<'create-token'>(wanted).catch((error: unknown) => {
       if (isRevokedToken(error) || !isRequestError(error) || error.code !== 'VALIDATION') throw error;
-      throw usageError(`the token ${name} exists with another secret`, `use another name, or first run: holdfast token revoke ${name}`);
+      throw usageError(
+        `the token ${name} exists with another secret`,
+        `use another name, or first run: holdfast token revoke ${name}`,
+      );
     });
   }
   if (rightsOf(listed) !== rightsOf(wanted))

@@ -26,7 +26,10 @@ const MEMORY_BYTES = 512 * 1_048_576;
 
 export interface ProxyConfig extends Omit<ProxySettings, 'inheritsListener'> {
   /** `listen` is `host:port`, or the absolute path of a Unix socket. */
-  readonly redis: Pick<RedisSettings, 'listen' | 'certificateFile' | 'keyFile' | 'plaintext' | 'clientCaFile' | 'idleTimeoutMs'>;
+  readonly redis: Pick<
+    RedisSettings,
+    'listen' | 'certificateFile' | 'keyFile' | 'plaintext' | 'clientCaFile' | 'idleTimeoutMs'
+  >;
   /** A listener to use instead of `redis.listen`. It is refused if it is not at the `expected` address. */
   readonly inherited?: { readonly fd: number; readonly expected: string | undefined } | undefined;
   /** The permissions of a Unix socket. Default 0o660. */

@@ -1,6 +1,14 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { type CreateTokenCommand, checkCommand, REVOKED_TOKENS_MAX, revokedToken, sinceVersion, TOKENS_MAX, verifierOf } from '@holdfast/protocol';
+import {
+  type CreateTokenCommand,
+  checkCommand,
+  REVOKED_TOKENS_MAX,
+  revokedToken,
+  sinceVersion,
+  TOKENS_MAX,
+  verifierOf,
+} from '@holdfast/protocol';
 import { SessionMachine } from '../src/index.ts';
 import { type Driven, each, openAtVersion, options, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
@@ -97,7 +105,8 @@ describe('a token that has ended', () => {
   it('is not created again under any name or rights, and its name can get a new secret', async () => {
     const node = await open(sinceVersion.revokedTokens);
     node.applyAll(10, [create('web'), revoke('web')]);
-    for (const fields of [{}, { name: 'other' }, { role: 'read' }] as const) assertRefused(node, 11, create('web', fields));
+    for (const fields of [{}, { name: 'other' }, { role: 'read' }] as const)
+      assertRefused(node, 11, create('web', fields));
     node.done(12, create('web', secretOf('new')));
     assertRefused(node, 13, create('web'));
   });

@@ -14,7 +14,12 @@ type Accept = (socket: Socket) => void;
  * Serves TLS and plaintext on one port: some clients have a single TLS setting for Sentinel and master, others two.
  * @param allowsRemotePlaintext otherwise, only clients on loopback may omit TLS
  */
-export function withOptionalTls(certificate: ServedCertificate, allowsRemotePlaintext: boolean, slots: ListenerSlots, accept: Accept): Accept {
+export function withOptionalTls(
+  certificate: ServedCertificate,
+  allowsRemotePlaintext: boolean,
+  slots: ListenerSlots,
+  accept: Accept,
+): Accept {
   let { pem } = certificate.current;
   const tls = createServer({ ...certificate.serverOptions, handshakeTimeout: HANDSHAKE_TIMEOUT_MS }, accept);
   handleFailedHandshakes(tls, slots);

@@ -63,7 +63,10 @@ export class SentinelListener {
     };
     const accept = (socket: Socket): void => this.accept(socket);
     const { certificate, plaintext = false } = backend;
-    server.on('connection', certificate === undefined ? accept : withOptionalTls(certificate, plaintext, slots, accept));
+    server.on(
+      'connection',
+      certificate === undefined ? accept : withOptionalTls(certificate, plaintext, slots, accept),
+    );
   }
 
   /** @throws {RequestError} VALIDATION */

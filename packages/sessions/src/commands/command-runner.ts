@@ -82,7 +82,8 @@ const runs: { readonly [T in Exclude<CommandType, 'mark'>]: Run<T> } = {
   'restore-drop': runRestoreDrop,
   'backup-hold': runBackupHold,
   'backup-release': runBackupRelease,
-  'create-token': ({ state, times }, command) => done('create-token', state.tokens.create(command, times.timeMs, revokedTokensOf(state))),
+  'create-token': ({ state, times }, command) =>
+    done('create-token', state.tokens.create(command, times.timeMs, revokedTokensOf(state))),
   'revoke-token': ({ state }, command) => done('revoke-token', state.tokens.revoke(command, revokedTokensOf(state))),
   'set-quota': runSetQuota,
   'set-policy': ({ state }, command) => done('set-policy', { existed: state.policies.set(command) }),
