@@ -77,7 +77,8 @@ describe('the files in deploy', () => {
         `${file.includes('proxy') ? 'proxy' : /rollout|backup/.test(file) ? 'status' : 'start'} --help`,
       );
       const text = await readFile(join(deploy, file), 'utf8');
-      for (const [variable, name = ''] of text.matchAll(/HOLDFAST_([A-Z_]+)/g)) {
+      // The rollout script reads the variables of the nodes, and sets none.
+      for (const [variable, name = ''] of text.matchAll(/(?<!includes\(')HOLDFAST_([A-Z_]+)/g)) {
         assert.ok(help.includes(` --${name.toLowerCase().replaceAll('_', '-')} `), `${file}: ${variable}`);
       }
     }

@@ -61,7 +61,8 @@ export interface AuthenticatorOptions {
   readonly onRefusal: (refusal: { address: string; tokenName: string | null; problem: string }) => void;
 }
 
-const HINT = 'specify a valid token with --token-file or HOLDFAST_TOKEN_FILE';
+const HINT =
+  "specify a valid token with --token-file or HOLDFAST_TOKEN_FILE, or in the client library's option `token`";
 const starting: Failure = { code: 'NOT_READY', problem: 'this node is starting' };
 const cutOff: Failure = {
   code: 'NO_QUORUM',

@@ -125,8 +125,9 @@ describe('the Sentinel port with a certificate', () => {
     const files = { certificateFile: join(scratch.path, 'cert'), keyFile: join(scratch.path, 'key') };
     const { cert, key } = ownCertificate('n1');
     await Promise.all([writeFile(files.certificateFile, cert), writeFile(files.keyFile, key)]);
-    // Every accepted connection seems to come from another host.
-    const address = mock.getter(Socket.prototype, 'remoteAddress', () => '192.0.2.7');
+    // Every connection seems to come from another host. `remoteAddress` itself cannot be redefined.
+    const sockets = Socket.prototype as unknown as { _getpeername(): object };
+    const address = mock.method(sockets, '_getpeername', () => ({ address: '192.0.2.7', port: 1 }));
     using _ = { [Symbol.dispose]: () => address.mock.restore() };
     for (const plaintext of [undefined, true]) {
       const port = await freePort();
