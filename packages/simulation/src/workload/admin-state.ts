@@ -1,5 +1,12 @@
 /** Tokens and a quota, which are written once the cluster has formed and must outlast every later phase of a run. */
-import { type CreateTokenCommand, formatToken, type Request, TOKEN_SECRET_BYTES, verifierOf } from '@holdfast/protocol';
+import {
+  type CreateTokenCommand,
+  formatToken,
+  type Request,
+  sinceVersion,
+  TOKEN_SECRET_BYTES,
+  verifierOf,
+} from '@holdfast/protocol';
 import type { Cluster } from '../cluster/cluster.ts';
 import { Violation } from '../invariants/violation.ts';
 import { matches, show } from '../model/compare.ts';
