@@ -45,7 +45,7 @@ const SNAPSHOTS: ProfileOptions = {
   faults: ['isolation', 'lag', 'restart'],
   faultEveryMs: 1_000,
 };
-/** Thresholds that need one particular workload or fault. */
+/** Thresholds that need one particular workload or fault. One that is missing here can cost a hundred seeds. */
 const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.clockIdleMs': STEPPED_BACK,
   'replica.clockStartWaitMs': { ...STEPPED_BACK, workload: 'reads', nodes: 3, faults: ['skewed-start'] },
@@ -143,7 +143,19 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'replica.skipReadMs': { workload: 'refreshes', faults: ['delay'] },
   'replica.waitingSkipsMax': { workload: 'refreshes', faults: ['delay'] },
   'replica.skipSearchedBytes': { workload: 'refreshes' },
+  'replica.waitingWatchesMax': { workload: 'iterators', nodes: 1 },
   'replica.readsAwaitingTimeMax': { workload: 'reads', nodes: 1 },
+};
+
+/** Seeds that have reached a rare threshold. Its search begins there, and goes on if a change has made that seed miss it. */
+const FIRST_SEEDS: Readonly<Record<string, number>> = {
+  'replica.clockStartWaitMs': 4,
+  'redis.scriptMs': 4,
+  'redis.reservedTurnMs': 7,
+  'frontend.defaultTimeoutMs': 3,
+  'redis.loginLimitAttempts': 3,
+  'sessions.historyPeriodsMax': 4,
+  'replica.readsAwaitingTimeMax': 8,
 };
 
 describe('thresholds in a simulated cluster', () => {
@@ -165,7 +177,7 @@ describe('thresholds in a simulated cluster', () => {
       await run(seed, { thresholds: unreached, workload: workloads[seed % workloads.length], faults });
     }
     for (const [name, options] of Object.entries(RARE)) {
-      for (let seed = 1; seed <= SEEDS_MAX && unreached.includes(name); seed += 1) {
+      for (let seed = FIRST_SEEDS[name] ?? 1; seed <= SEEDS_MAX && unreached.includes(name); seed += 1) {
         await run(seed, { thresholds: [name], ...options });
       }
     }

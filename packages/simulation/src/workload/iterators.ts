@@ -45,17 +45,24 @@ export class Iterators implements Scenario {
       for (; !this.#isOver; await this.#target.pause()) await outcomeOf(step(process.client));
       process.close();
     };
-    // If the seed lowers a node's limit on waiting watches, open no long-lived ones, which would lock out all others.
+    // If the seed lowers a node's limit on waiting watches, open only short ones. Others would lock out all the rest.
     const hasWatches = !('replica.waitingWatchesMax' in this.#world.profile.thresholds);
     // Watches last until the final checks. A violation fails the run as an unhandled rejection.
     for (const filter of [{}, this.#random.pick([{ prefix: PREFIX }, { user: USER }, { user: 'ann' }])])
-      if (hasWatches) void repeat((client) => this.#watch(client, filter));
+      void repeat((client) => (hasWatches ? this.#watch(client, filter) : this.#waitBriefly(client)));
     await Promise.all([
       repeat((client) => Promise.all(Array.from({ length: KEYS / 2 }, () => outcomeOf(this.#store(client))))),
       repeat((client) => (this.#random.chance(0.6) ? this.#list(client) : this.#delete(client))),
       repeat(() => this.#scan()),
       repeat((client) => this.#deleteMoving(client)),
     ]);
+  }
+
+  /** Waits for events of a prefix that nobody writes. */
+  async #waitBriefly(client: NativeClient): Promise<void> {
+    const watch = { type: 'watch', filter: { prefix: `${PREFIX}never:` }, waitMs: 100 } as const;
+    const { next } = await client.execute<'watch'>({ ...watch, from: null });
+    await client.execute<'watch'>({ ...watch, from: next });
   }
 
   stop(): void {
