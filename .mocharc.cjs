@@ -11,8 +11,11 @@ module.exports = {
     `import=${pathToFileURL(require.resolve('./scripts/typescript/register.mjs'))}`,
     'conditions=@holdfast/source',
     // Tests are too short to repay eager optimization, and share their cores with other tests.
-    'no-turbo-inlining',
-    'no-parallel-scavenge',
+    // Before Node.js 24, the cheaper optimizer Maglev cannot take TurboFan's place.
+    Number.parseInt(process.versions.node, 10) >= 24 ? 'no-turbofan' : 'no-turbo-inlining',
+    'single-threaded-gc',
+    'heap-growing-percent=200',
+    'min-semi-space-size=16',
     'max-semi-space-size=32',
   ],
   extension: [TEST_SUFFIX],

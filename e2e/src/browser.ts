@@ -22,9 +22,24 @@ export function describeInBrowser(what: string, tests: (this: Mocha.Suite, brows
   });
 }
 
+/** Chromium obeys only its last `--disable-features`, so this repeats those of Playwright that matter here. */
+const disabledFeatures = [
+  ...['AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose', 'PaintHolding', 'HttpsUpgrades'],
+  ...['HttpsFirstBalancedModeAutoEnable', 'LensOverlay', 'MediaRouter', 'OptimizationHints', 'Translate'],
+  ...['NetworkTimeServiceQuerying', 'AimEnabled'],
+  // Each window would start processes for its toolbar, which cost twice as much CPU time as a small page.
+  ...['InitialWebUI', 'PreloadTopChromeWebUI', 'WebUIReloadButton', 'SpareRendererForSitePerProcess'],
+  ...['WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'WebUIOmniboxFullPopup'],
+];
+
 /** With a profile of its own, that goes with it. */
 export function launch(executablePath: string): Promise<Browser> {
   // Chromium refuses its sandbox to root alone.
   const sandbox = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
-  return chromium.launch({ executablePath, args: [...sandbox, '--disable-gpu', '--disable-background-networking'] });
+  const disabled = [
+    '--disable-gpu',
+    '--disable-background-networking',
+    `--disable-features=${disabledFeatures.join()}`,
+  ];
+  return chromium.launch({ executablePath, args: [...sandbox, ...disabled] });
 }

@@ -1,15 +1,14 @@
 /** The shop in a real browser, over three real processes. Needs a chromium on this machine. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { Client } from '@holdfast/client';
 import { HoldfastStore } from '@holdfast/express-session';
-import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import type { Browser, BrowserContext, Page } from 'playwright-core';
+import { executablePath, launch } from '../../../e2e/src/browser.ts';
 import { ClusterProcess } from '../../../e2e/src/cluster-process.ts';
 import { shop } from '../src/shop.js';
 
-const executablePath = ['/usr/bin/chromium', '/usr/bin/chromium-browser', '/usr/bin/google-chrome'].find(existsSync);
 /** A folder for a picture of the two tabs; without it none is made. */
 const pictures = process.env.SHOP_PICTURES;
 
@@ -33,7 +32,7 @@ function inBrowser(this: Mocha.Suite): void {
     const address = server.address();
     assert.ok(typeof address === 'object' && address !== null);
     origin = `http://127.0.0.1:${address.port}`;
-    browser = await chromium.launch({ executablePath: executablePath ?? '', args: ['--no-sandbox', '--disable-gpu'] });
+    browser = await launch(executablePath ?? '');
   });
   beforeEach(async () => {
     context = await browser.newContext({ viewport: { width: 640, height: 420 } });
