@@ -89,8 +89,7 @@ export class LocalCluster implements AsyncDisposable {
 export function useLocalCluster(): { readonly cluster: LocalCluster; readonly client: Client } {
   let cluster: LocalCluster | undefined;
   let client: Client | undefined;
-  before(async function () {
-    this.timeout(30_000);
+  before(async () => {
     cluster = await LocalCluster.start();
     client = cluster.client();
   });
