@@ -1,3 +1,4 @@
+// Tier: release
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { runProgram } from '../../e2e/src/program.ts';

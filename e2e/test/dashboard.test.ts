@@ -1,3 +1,4 @@
+// Tier: release
 /** The dashboard of real nodes, while they are killed one after the other. */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';

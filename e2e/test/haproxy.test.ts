@@ -1,3 +1,4 @@
+// Tier: release
 /** `deploy/haproxy.cfg` in front of real nodes. `npm run prove -- applications` adds applications and faults. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// Tier: release
 /** The parts of `npm run build:linux` that are quick to check. `npm run prove -- debian-package` installs the result. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -1,3 +1,4 @@
+// Tier: release
 /** Follows the advice of each message about policies. `npm run prove -- wrong-policies` has the cases that take time. */
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';

@@ -1,3 +1,4 @@
+// Tier: short
 /** Tests taking backup parts and reconstructing a restore point, without a cluster. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm, truncate } from 'node:fs/promises';

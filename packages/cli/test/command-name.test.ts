@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { aliasOf, asTyped, shellWord } from '../src/command-name.ts';

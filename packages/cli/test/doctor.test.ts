@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Health, type JudgedCluster, judge } from '@holdfast/monitoring';
 import { overviewOf } from '../../http/test/dashboard/documents.ts';

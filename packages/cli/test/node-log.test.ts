@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Writable } from 'node:stream';
 import { nodeLogger } from '../src/node-log.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { RequestError } from '@holdfast/protocol';

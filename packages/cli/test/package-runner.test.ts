@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { runnerBetween } from '../src/package-runner.ts';
 

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { formatBytes } from '@holdfast/base';
 import fc from 'fast-check';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Request, RequestError } from '@holdfast/protocol';
 import { FakeIo } from './fake-io.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type Losses, noLosses } from '../../replica/src/recovery/losses.ts';
 import { Output } from '../src/output.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { until } from '../../../test-kit/src/hosts.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { replaceLostVoter } from '@holdfast/node/procedures';
 import type { Request } from '@holdfast/protocol';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { commandTable } from '../src/command-table.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { overviewOf, slowEntryOf, trafficOf } from '../../http/test/dashboard/documents.ts';
 import { FakeIo } from './fake-io.ts';

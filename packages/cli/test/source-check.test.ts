@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ExitWith } from '../src/exit-codes.ts';
 import { reportCheck } from '../src/migration/source-check.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { outputOf } from '../src/output-stream.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { electionTimeoutMs } from '../../replica/src/driver/raft-config.ts';
 import { FakeIo } from './fake-io.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** `backup verify` and `inspect` on directories that hold more, or less, than finished parts. */
 
 import assert from 'node:assert/strict';

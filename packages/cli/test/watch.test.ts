@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { RequestError } from '@holdfast/protocol';
 import { FakeIo, metadata } from './fake-io.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 /** What people type, pipe and save, and what they are told when it is wrong. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { decodeRequestFrame, encodeRequestFrame, frameKinds, operationCodes } from '@holdfast/protocol';

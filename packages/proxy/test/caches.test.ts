@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { TestCluster, until } from './test-cluster.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { until, useCluster } from './test-cluster.ts';
 

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { type AuditLog, passwordCredential } from '@holdfast/frontend';
 import { type Failure, formatToken, RequestError } from '@holdfast/protocol';

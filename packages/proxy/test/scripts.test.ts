@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import type { Redis } from 'ioredis';

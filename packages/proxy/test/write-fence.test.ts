@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { GracefulAbort } from '@holdfast/client/internal';
 import { lateWrite, type OutgoingRequest } from '@holdfast/frontend';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Socket } from 'node:net';

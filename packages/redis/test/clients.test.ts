@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { RedisStore } from 'connect-redis';
 import type { SessionData } from 'express-session';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Redis } from 'ioredis';
 import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { commandPageUrl, generateCommand, renderCommandPage } from './command-page.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { newCollection } from '../../sessions/src/index.ts';
 import { ConsumerGroup } from '../src/values/consumer-group.ts';

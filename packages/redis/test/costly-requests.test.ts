@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { Requester } from '@holdfast/frontend';
 import { type Failure, RequestError, type StateView } from '@holdfast/protocol';

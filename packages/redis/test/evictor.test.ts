@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import type { Requester } from '@holdfast/frontend';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import type { Clock } from '@holdfast/base';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { ReplyTarget } from '@holdfast/protocol';
 import { GetBatcher } from '../src/access/get-batcher.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { localPrincipal, Requester, Sender } from '@holdfast/frontend';

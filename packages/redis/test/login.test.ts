@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { formatToken, verifierOf } from '@holdfast/protocol';
 import { authenticatorOf } from '../../../test-kit/src/authenticators.ts';

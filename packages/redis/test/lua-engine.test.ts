@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { WorkTimeExceeded } from '../src/execution/interruptions.ts';
 import { lua, type ScriptEnvironment } from '../src/lua/engine.ts';

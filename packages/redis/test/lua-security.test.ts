@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { lua } from '../src/lua/engine.ts';
 import { TimeLimit } from '../src/lua/time-limit.ts';

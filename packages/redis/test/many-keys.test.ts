@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { rootPrincipal } from '@holdfast/frontend';
 import { limits, RequestError } from '@holdfast/protocol';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { withThresholds } from '@holdfast/base';
 import { FairQueue } from '@holdfast/frontend';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { localPrincipal } from '@holdfast/frontend';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 

@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '@holdfast/base';

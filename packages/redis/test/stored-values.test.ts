@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { Requester, rootPrincipal } from '@holdfast/frontend';
 import { decodeStored, encodeValue, type StateView } from '@holdfast/protocol';

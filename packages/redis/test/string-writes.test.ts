@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { legacyLimits } from '@holdfast/protocol';
 import { Redis } from 'ioredis';

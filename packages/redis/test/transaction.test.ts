@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { Transaction } from '../src/connection/transaction.ts';

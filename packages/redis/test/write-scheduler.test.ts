@@ -1,3 +1,4 @@
+// Tier: short
 import assert from 'node:assert/strict';
 import type { ProxiedWrite } from '@holdfast/frontend';
 import { isShed, operationCodes } from '@holdfast/protocol';

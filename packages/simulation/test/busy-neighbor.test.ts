@@ -1,3 +1,4 @@
+// Tier: release
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { withThresholds } from '@holdfast/base';

@@ -1,3 +1,4 @@
+// Tier: release
 import assert from 'node:assert/strict';
 import type { Machine } from '../src/cluster/machine.ts';
 import { shortOfCpu } from '../src/faults/slow-faults.ts';

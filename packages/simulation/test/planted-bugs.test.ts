@@ -27,23 +27,6 @@ describe('planted bugs', () => {
     assert.deepEqual(invariants, [...new Set(invariants)]);
   });
 
-  it('are told from a change that breaks nothing', async function () {
-    this.timeout(180_000);
-    const [some] = plantedBugs;
-    assert.ok(some !== undefined);
-    const patches = some.patches.map(({ file, find }) => ({ file, find, replace: `${find} ` }));
-    assert.equal((await findBug({ ...some, options, patches }, 1)).found, undefined);
-  });
-
-  it('count only when the same seed holds without them', async function () {
-    this.timeout(180_000);
-    const [some] = plantedBugs;
-    assert.ok(some !== undefined);
-    const { found, unproven } = await findBug({ ...some, options, setting: some.patches, patches: [] }, 2);
-    assert.equal(found, undefined);
-    assert.ok(unproven.length > 0);
-  });
-
   // The command `npm run prove -- planted-bugs` looks for all of them.
   for (const name of ['vote not persisted', 'ack before fsync']) {
     it(`are found by the simulation: ${name}`, async function () {

@@ -1,3 +1,4 @@
+// Tier: release
 import assert from 'node:assert/strict';
 import { type QueryView, StallNoticeNeeded } from '@holdfast/protocol';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';

@@ -1,3 +1,4 @@
+// Tier: release
 import assert from 'node:assert/strict';
 import { readOptions, type Search } from '../src/options.ts';
 import { runSeeds } from '../src/parallel.ts';

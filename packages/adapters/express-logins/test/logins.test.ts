@@ -1,3 +1,4 @@
+// Tier: short
 /** What the conformance test in e2e/src/logins does not reach: options, the stand-in, and mistakes that only Express allows. */
 import assert from 'node:assert/strict';
 import type { Request, RequestHandler } from 'express';
