@@ -40,7 +40,7 @@ describe('the slow log', function () {
       [
         ['http', 'get', 'shop', 'shop:nativ…', 0],
         ['native', 'store', 'shop', 'shop:nativ…', 0],
-        [...(isThroughProxy ? ['native', 'store'] : ['redis', 'SET']), 'blog', 'redis-s…', 2],
+        ['redis', 'SET', 'blog', 'redis-s…', 2],
       ].sort(),
     );
     for (const { address, sizeBytes } of entries) assert.ok(/^127.0.0.1:\d+$/.test(address) && sizeBytes > 300_000);
@@ -112,7 +112,7 @@ describe('the slow log', function () {
     const entries = (await entriesOf(cluster.root, 'report')).filter(({ reason }) => reason === 'size');
     assert.deepEqual(
       entries.map(({ operation, sizeBytes }) => [operation, sizeBytes > large.length]).sort(),
-      (isThroughProxy ? ['redis-read', 'redis-write'] : ['GETRANGE', 'GETSET']).map((name) => [name, true]),
+      ['GETRANGE', 'GETSET'].map((name) => [name, true]),
     );
   });
 

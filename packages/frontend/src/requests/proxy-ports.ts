@@ -71,10 +71,13 @@ export interface ProxyHandler {
   schedule(connection: ProxyConnection, write: ProxiedWrite): void;
   respond(connection: ProxyConnection, query: HandledQuery, timeoutMs: number): Promise<object>;
   /**
-   * The first key and script of the encoded batch `units`, for the slow log. Undefined if decoding it would stall the
-   * node.
+   * The commands' names, first key and script of the encoded batch `units`, for the slow log. Undefined if decoding it
+   * would stall the node.
    */
-  subjectOf(principal: Principal, units: Uint8Array): Pick<RequestDescription, 'id' | 'script'> | undefined;
+  subjectOf(
+    principal: Principal,
+    units: Uint8Array,
+  ): Pick<RequestDescription, 'operation' | 'id' | 'script'> | undefined;
   onClose(connection: ProxyConnection): void;
 }
 

@@ -12,6 +12,7 @@ import type { Unit } from './unit.ts';
 const SMALL_VALUE_BYTES = 16_384;
 /** A longer transaction may be slow even with small values, because no time slice ends it. */
 const SHORT_TRANSACTION_CALLS = 16;
+const BATCH_NAMES_MAX = 3;
 
 export interface Execution {
   readonly unit: Unit;
@@ -27,7 +28,8 @@ export function isPastLimit(error: unknown): boolean {
   return error instanceof Abort && !(error instanceof Refusal);
 }
 
-export function recordExecution({ unit: { calls, watched }, durationMs, reply, isPastLimit }: Execution): void {
+export function recordExecution({ unit, durationMs, reply, isPastLimit }: Execution): void {
+  const { calls } = unit;
   const first = calls[0];
   if (first === undefined) return;
   const { principal: caller, service } = first.requester;
@@ -38,7 +40,7 @@ export function recordExecution({ unit: { calls, watched }, durationMs, reply, i
   if (durationMs < slowLog.executionMs && !isAborted) return;
   const requestBytes = calls.reduce((sum, { args }) => args.reduce((all, { length }) => all + length, sum), 0);
   slowLog.addExecution({
-    ...describeCalls(watched === undefined ? first.command.name : 'exec', calls),
+    ...describeCalls(nameOf(unit), calls),
     outcome: isAborted ? 'aborted' : outcomeOf(reply),
     atMs: service.clock.wallMs(),
     caller,
@@ -60,6 +62,20 @@ export function describeCalls(
   const script = calls.find(namesScript);
   const id = (script ?? calls.find(({ keys }) => keys.length > 0))?.keys[0];
   return { protocol: 'redis', operation: name.toUpperCase(), id, script: script && scriptShaOf(script) };
+}
+
+/** A proxy's batch is named after its first few distinct commands, as in `HSET+EXPIRE`. */
+export function describeBatch(units: readonly Unit[]): ReturnType<typeof describeCalls> {
+  const names = [...new Set(units.map(nameOf))];
+  const name = [...names.slice(0, BATCH_NAMES_MAX), ...(names.length > BATCH_NAMES_MAX ? ['…'] : [])].join('+');
+  return describeCalls(
+    name,
+    units.flatMap(({ calls }) => calls),
+  );
+}
+
+function nameOf({ calls, watched }: Unit): string {
+  return watched === undefined ? (calls[0]?.command.name ?? '') : 'exec';
 }
 
 /** The outcome for the slow log. Only known error codes are kept, because a script's error message may contain user data. */
