@@ -44,6 +44,7 @@ describe('the health verdict', () => {
 
   it('a brief disconnection causes no finding', () => {
     assert.deepEqual(codesOf({}, down(1_000)), []);
+    assert.equal(verdictOf(clusterOf([{}, down(1_000)])).title, 'Available, and reconnecting to n2');
   });
 
   it('reports a lost quorum first, with the nodes to start', () => {

@@ -14,6 +14,7 @@ const DOWN_REPORTED_AFTER_MS = 2_000;
 const NEW_BACKUP_MS = 60_000;
 
 export interface ClusterWatchPorts {
+  readonly self: { readonly nodeId: NodeId };
   readonly clock: Clock;
   readonly clusterEvents: ClusterEvents;
   readonly raft: { readonly lead: NodeId; readonly term: number };
@@ -31,8 +32,8 @@ const diskStateTexts: Readonly<Record<DiskState, string>> = {
 /** Compares the cluster with its state at the previous poll, and reports each change once. */
 export class ClusterWatch {
   readonly #ports: ClusterWatchPorts;
-  /** Since when each node has been down, in wall clock time. */
-  readonly down = new Since();
+  /** Since when this node has seen each node down, in wall clock time. */
+  readonly #down = new Since();
   readonly #downReported = new Since();
   /**
    * Nodes that have been seen up. Only these can be reported as unreachable. Nodes that never connected are logged by
@@ -45,6 +46,16 @@ export class ClusterWatch {
 
   constructor(ports: ClusterWatchPorts) {
     this.#ports = ports;
+  }
+
+  /**
+   * Null if the node is up, or was already down when this node started, so that the time is unknown. For the first moments,
+   * such a node counts as just disconnected, because its connection may still be opening.
+   */
+  downSinceMs(nodeId: NodeId): number | null {
+    const sinceMs = this.#down.of(nodeId);
+    if (sinceMs === null || this.#met.of(nodeId) !== null) return sinceMs;
+    return this.#ports.clock.wallMs() - sinceMs < DOWN_REPORTED_AFTER_MS ? sinceMs : null;
   }
 
   /** Called every second, and whenever the leader changes. */
@@ -64,13 +75,13 @@ export class ClusterWatch {
       const hasNamesake = [...seen.values()].some(({ member }) => member.name === node.member.name);
       this.#reportMember('warn', node, hasNamesake ? 'was replaced by a node of the same name' : 'was removed');
     }
-    for (const since of [this.down, this.#downReported, this.#met]) since.keep((nodeId) => seen.has(nodeId));
+    for (const since of [this.#down, this.#downReported, this.#met]) since.keep((nodeId) => seen.has(nodeId));
     this.#seen = seen;
     this.#compareLeader();
   }
 
   #compareLeader(): void {
-    const { raft, clock, clusterEvents, isServing } = this.#ports;
+    const { self, raft, clock, clusterEvents, isServing } = this.#ports;
     const { lead: nodeId, term } = raft;
     const nowMs = clock.monotonicMs();
     if (nodeId === NONE) {
@@ -87,7 +98,9 @@ export class ClusterWatch {
     const name = this.#nameOf(nodeId);
     const fields = { leader: name, term };
     if (before === undefined) {
-      clusterEvents.record('info', 'leader', `${name} became leader`, `term ${term}`, fields);
+      // Another node may have been elected long before this one started.
+      const [kind, text] = nodeId === self.nodeId ? ['leader', 'became leader'] : ['member', 'is the leader'];
+      clusterEvents.record('info', kind, `${name} ${text}`, `term ${term}`, fields);
       return;
     }
     const was = this.#nameOf(before.nodeId);
@@ -107,8 +120,8 @@ export class ClusterWatch {
     const { clock } = this.#ports;
     const { nodeId } = node.member;
     const nowMs = clock.wallMs();
-    const downSinceMs = this.down.of(nodeId);
-    this.down.note(nodeId, !node.isUp, nowMs);
+    const downSinceMs = this.#down.of(nodeId);
+    this.#down.note(nodeId, !node.isUp, nowMs);
     if (node.isUp) {
       this.#met.note(nodeId, true, nowMs);
       if (this.#downReported.of(nodeId) !== null) {
