@@ -11,20 +11,25 @@ export interface BackupDuty {
   /** When this node's schedule started. */
   readonly sinceMs: number;
   readonly nowMs: number;
+  /** When this node's last attempt ended, if it failed or left a warning. */
+  readonly troubledAtMs?: number | undefined;
 }
 
 /**
  * Whether this node should take the next backup now. The cluster takes one backup per interval, without a lock. Nodes
  * with a schedule are ranked from 0, the leader first and then by peer ID. Once a backup is due, each node waits its
- * rank times `graceMs`, so the next node takes over if a backup fails or stalls.
+ * rank times `graceMs`, so the next node takes over if a backup fails or stalls. A node that has reported a problem also tries
+ * again out of turn, once per interval, because only its own backup can show that the cause is gone.
  */
-export function isBackupDue({ nodes }: ClusterStatus, { peerId, everyMs, sinceMs, nowMs }: BackupDuty): boolean {
+export function isBackupDue({ nodes }: ClusterStatus, duty: BackupDuty): boolean {
+  const { peerId, everyMs, sinceMs, nowMs, troubledAtMs } = duty;
   const able = nodes.filter(({ state, backup }) => state === 'up' && backup !== null);
   const hanging = able.filter(({ backup }) => isStalled(backup, nowMs));
   const takers = able.filter((node) => !hanging.includes(node)).sort(byTurn);
   if (takers.some(({ backup }) => typeof backup?.runningMs === 'number')) return false;
   const turn = takers.findIndex((node) => node.peerId === peerId);
   if (turn === -1) return false;
+  if (troubledAtMs !== undefined && nowMs >= troubledAtMs + everyMs + turn * graceMs(everyMs)) return true;
   // Ignore times in the future, which come from a clock that has since been set back.
   const began = isNotAhead(sinceMs, nowMs) ? sinceMs : 0;
   const times = nodes.flatMap(({ backup }) => backup?.timeMs ?? []).filter((timeMs) => isNotAhead(timeMs, nowMs));

@@ -31,6 +31,8 @@ export class BackupSchedule {
   #status: BackupStatus = { timeMs: null, runningMs: null, problem: null, warning: null };
   /** The earliest time for a retry after a failure. */
   #notBeforeMs = 0;
+  /** When its last attempt ended, if that left a problem or a warning. */
+  #troubledAtMs: number | undefined;
   readonly #stopping = new AbortController();
   #running: Promise<void> = Promise.resolve();
 
@@ -74,7 +76,8 @@ export class BackupSchedule {
     if (atMs < this.#notBeforeMs && isNotAhead(this.#notBeforeMs, atMs)) return false;
     try {
       const status = await client.execute<'status'>({ type: 'status' });
-      return isBackupDue(status, { peerId: node.peerId, everyMs, sinceMs: this.#sinceMs, nowMs: nowMs() });
+      const duty = { peerId: node.peerId, everyMs, sinceMs: this.#sinceMs, nowMs: nowMs() };
+      return isBackupDue(status, { ...duty, troubledAtMs: this.#troubledAtMs });
     } catch (error) {
       // This node cannot respond now, so another node will take the backup.
       log('debug', 'cannot determine whether a backup is due', { problem: problemOf(error) });
@@ -103,6 +106,7 @@ export class BackupSchedule {
       this.#updateStatus({ runningMs: null, problem, warning: await series.warning() });
     } finally {
       clearInterval(watchdog);
+      this.#troubledAtMs = (this.#status.problem ?? this.#status.warning) === null ? undefined : nowMs();
     }
   }
 

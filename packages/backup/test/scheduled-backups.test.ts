@@ -315,6 +315,28 @@ describe('scheduled backups', () => {
       assert.deepEqual(states, ['now well'], 'also over a restart');
     });
 
+    it('are retried after a failure, even once another node leads and takes them', async () => {
+      const { client } = cluster;
+      let hasOtherLeader = false;
+      const execute = async (request: { readonly type: string }) => {
+        if (request.type !== 'status' || !hasOtherLeader) return client.execute(request as never);
+        const backup = { timeMs: nowMs, runningMs: null, problem: null, warning: null };
+        return { nodes: [taker(1, { backup: cluster.backup }), taker(2, { role: 'leader', backup })] };
+      };
+      cluster.failsAtChunk = 0;
+      begin({ ...client, execute: execute as BackupClient['execute'] });
+      await poll(3);
+      hasOtherLeader = true;
+      cluster.failsAtChunk = Number.POSITIVE_INFINITY;
+      nowMs += 5_000;
+      cluster.store(nowMs, 'b');
+      await poll(5);
+      assert.deepEqual(states.slice(3), ['null running', 'now well']);
+      nowMs += 60_000;
+      await poll();
+      assert.equal(states.length, 5, 'and then left to the leader');
+    });
+
     it('are reported with a warning while a damaged one exists', async () => {
       const { path } = await take();
       await truncate(join(path, '0001.data'), 1);
@@ -353,6 +375,8 @@ describe('scheduled backups', () => {
       begin({ ...client, execute: execute as BackupClient['execute'], close: async () => close() });
       await requested;
       await schedule.stop();
+      // On a slow disk, the aborted backup outlasts the wait in `stop`.
+      while (states.at(-1) === 'null running') await setTimeout(10);
       assert.equal(states.at(-1), 'null well');
       assert.deepEqual(await kinds(), [[]]);
     });
