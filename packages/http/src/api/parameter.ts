@@ -1,7 +1,7 @@
 /** Parsers and schemas for query parameters. */
 
 import { type FilterTime, parseFilterTime, type TimeName } from '@holdfast/api-json';
-import { excerpt, invalid } from '@holdfast/protocol';
+import { DATABASES_MAX, excerpt, invalid } from '@holdfast/protocol';
 import type { Schema } from '../openapi/schema.ts';
 
 export interface Parameter<T> {
@@ -31,6 +31,15 @@ export const flag = once({ type: 'boolean' }, (given, name) => {
   if (given === 'false') return false;
   throw invalid(`invalid value for ${name}: ${excerpt(given)}`, 'specify true or false');
 });
+export const databases: Parameter<number | 'all'> = {
+  schema: { type: 'string', pattern: '^(all|[0-9]|1[0-5])$' },
+  read(given, name) {
+    const value = text.read(given, name);
+    if (value === 'all') return value;
+    if (/^\d{1,2}$/.test(value) && Number(value) < DATABASES_MAX) return Number(value);
+    throw invalid(`invalid value for ${name}: ${excerpt(value)}`, `specify 0 to ${DATABASES_MAX - 1}, or all`);
+  },
+};
 
 /** A condition of a filter, such as `createdBefore`. */
 export function filterTime(isDeletion: boolean): Parameter<FilterTime> {

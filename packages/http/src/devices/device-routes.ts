@@ -2,10 +2,11 @@
 
 import { historyDocument } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
-import { Selection } from '@holdfast/client/internal';
+import { Selection, similarUsers } from '@holdfast/client/internal';
 import { outsideScope, type Requester } from '@holdfast/frontend';
 import {
   addressesIn,
+  applicationsOf,
   checkCommand,
   checkQuery,
   deviceIn,
@@ -16,12 +17,13 @@ import {
   recordsPrefixOf,
 } from '@holdfast/protocol';
 import { type Operation, operation } from '../api/operation.ts';
-import { integer, text, type Values } from '../api/parameter.ts';
+import { flag, integer, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from '../sessions/session-response.ts';
 import { type DeviceRow, nameOf, parseName, readRows } from './device-records.ts';
 import { DeviceEnding } from './end-device.ts';
 import { actFor } from './helpdesk-access.ts';
+import { applicationsIn, severalApplications } from './several-applications.ts';
 
 const PATH = '/v1/devices';
 const searchParameters = { user: text, db: integer, application: text, prefix: text };
@@ -45,10 +47,22 @@ export const deviceRoutes: readonly Operation[] = [
       if (caller.principal.role !== 'helpdesk') caller.require('read', 'listDevices');
       const search = searchOf(query);
       checkSelectable(caller, 'listDevices', search);
-      const { rows, isComplete } = await actFor(caller, 'listDevices', query, (requester) =>
-        readRows(requester, search.user, selectionOf(requester, search), options),
+      const [{ rows, isComplete }, similar] = await actFor(caller, 'listDevices', query, (requester) =>
+        Promise.all([
+          readRows(requester, search.user, selectionOf(requester, search), options),
+          similarUsers(
+            search.user,
+            async (user) => (await selectionOf(requester, { ...search, user }).count(options)) > 0,
+          ),
+        ]),
       );
-      return json({ user: search.user, items: rows.map((row) => rowDocument(row, caller)), complete: isComplete });
+      return json({
+        user: search.user,
+        items: rows.map((row) => rowDocument(row, caller)),
+        complete: isComplete,
+        applications: applicationsOf(rows.map(([{ id }]) => id)),
+        similarUsers: similar,
+      });
     },
   }),
   operation({
@@ -56,7 +70,7 @@ export const deviceRoutes: readonly Operation[] = [
     method: 'DELETE',
     path: PATH,
     summary: 'Logs the required `user` out of one `device`, or of all',
-    query: { ...searchParameters, device: text, sessionId: text },
+    query: { ...searchParameters, device: text, sessionId: text, allApplications: flag },
     takesReason: true,
     isForHelpdesk: true,
     responses: { 'application/json': 'Deleted' },
@@ -69,6 +83,12 @@ export const deviceRoutes: readonly Operation[] = [
           'the request must name one device, or all',
           'set device to a name from GET /v1/devices, or to all',
         );
+      if (device === 'all' && query.allApplications !== true) {
+        const applications = await actFor(caller, 'endDevices', query, (requester) =>
+          applicationsIn(selectionOf(requester, search), options),
+        );
+        if (applications.length > 1) throw severalApplications(applications);
+      }
       const name = device === undefined || device === 'all' ? undefined : parseName(device);
       const deleted = await actFor(caller, 'endDevices', query, (requester) => {
         const selection = selectionOf(requester, search);

@@ -7,7 +7,7 @@ const item = object({
   count: is(integer, 'Number of sessions in the row. The other fields describe the newest'),
   device: is(orNull(text), "The label in the session's tag `device:LABEL`"),
   db: is(integer, 'Redis database of the session'),
-  application: is(orNull(text), "Prefix of a login record's application"),
+  application: is(orNull(text), "Prefix of a login record's application, with any tenant and guard"),
   agent: is(orNull(text), 'The `User-Agent` header of the login'),
   address: is(orNull(text), 'The address of the login'),
   addresses: is(listOf(text), 'The last addresses from which it was used, newest first'),
@@ -17,8 +17,22 @@ const item = object({
   'id?': is(text, 'Session id; omitted for a helpdesk'),
 });
 
+const application = object({
+  db: is(integer, 'Redis database of its login records'),
+  prefix: is(text, 'The start that its keys share'),
+  guards: is(listOf(text), 'The values of `application` in its rows'),
+});
+
 export const devicesSchema = object({
   user: text,
   items: is(listOf(item), 'The most recently used comes first'),
   complete: is(boolean, 'False if the user has more sessions than the 1,000 that the rows cover'),
+  applications: is(
+    listOf(application),
+    'The applications and tenants of the rows. The user can be a different person in each',
+  ),
+  similarUsers: is(
+    listOf(text),
+    'Users with sessions whose names differ only in letter case, white space or Unicode form',
+  ),
 });

@@ -9,6 +9,7 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type Grant, type RequestService, Sender, withTool } from '@holdfast/frontend';
 import { failureOf } from '@holdfast/protocol';
+import { browserError } from '../dashboard/browser-errors.ts';
 import { type AccessPolicy, admit, refuseForeignPages } from './admission.ts';
 import { adviceFor } from './advice.ts';
 import { type Bodies, dropRest } from './body.ts';
@@ -54,7 +55,7 @@ class HttpSender extends Sender {
 /** Never rejects, because no caller could handle the error. */
 export async function exchange(request: IncomingMessage, response: ServerResponse, ports: Ports): Promise<void> {
   const result = await dispatch(request, response, ports).catch(
-    (error: unknown) => reconnectResponse(request, error) ?? failed(error),
+    (error: unknown) => reconnectResponse(request, error) ?? browserError(request, error) ?? failed(error),
   );
   ports.bodies.release(request);
   try {

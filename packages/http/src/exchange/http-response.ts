@@ -1,5 +1,5 @@
 import { describe, type FailureCode, failureOf } from '@holdfast/protocol';
-import { adviceFor } from './advice.ts';
+import { type Advice, adviceFor } from './advice.ts';
 import { Refusal } from './refusal.ts';
 
 export interface HttpResponse {
@@ -8,6 +8,11 @@ export interface HttpResponse {
   readonly headers: Readonly<Record<string, string | string[]>>;
   /** An iterable is streamed, with backpressure. */
   readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>;
+}
+
+interface ErrorFields extends Advice {
+  readonly code: FailureCode;
+  readonly message: string;
 }
 
 export function text(body: string, status = 200): HttpResponse {
@@ -19,7 +24,7 @@ export function json(document: unknown, status = 200): HttpResponse {
 }
 
 /** Uses the command line's `--json` error format, without its `reason` field. */
-export function errorDocument(error: unknown): { readonly error: object } {
+export function errorDocument(error: unknown): { readonly error: ErrorFields } {
   const failure = failureOf(error);
   const advice = (error instanceof Refusal && error.advice) || adviceFor(failure);
   return { error: { code: failure.code, message: describe(failure), ...advice } };

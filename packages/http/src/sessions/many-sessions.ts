@@ -5,9 +5,7 @@ import { Selection } from '@holdfast/client/internal';
 import type { Requester } from '@holdfast/frontend';
 import {
   checkQuery,
-  DATABASES_MAX,
   decodeStored,
-  excerpt,
   invalid,
   isInOtherDatabase,
   type ListFilter,
@@ -16,20 +14,11 @@ import {
 } from '@holdfast/protocol';
 import { fields, transaction } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
-import { filterTime, flag, integer, type Parameter, text, type Values } from '../api/parameter.ts';
+import { databases, filterTime, flag, integer, type Parameter, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from './session-response.ts';
 
 const PATH = '/v1/sessions';
-const databases: Parameter<number | 'all'> = {
-  schema: { type: 'string', pattern: '^(all|[0-9]|1[0-5])$' },
-  read(given, name) {
-    const value = text.read(given, name);
-    if (value === 'all') return value;
-    if (/^\d{1,2}$/.test(value) && Number(value) < DATABASES_MAX) return Number(value);
-    throw invalid(`invalid value for ${name}: ${excerpt(value)}`, `specify 0 to ${DATABASES_MAX - 1}, or all`);
-  },
-};
 const filterWith = (time: Parameter<FilterTime>) =>
   ({
     prefix: text,
