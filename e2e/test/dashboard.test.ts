@@ -1,10 +1,16 @@
 // Tier: release
 /** The dashboard of real nodes, while they are killed one after the other. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Redis } from 'ioredis';
+import { skip } from '../../test-kit/src/skip.ts';
 import { sleep } from '../../test-kit/src/waiting.ts';
 import { describeInBrowser } from '../src/browser.ts';
-import { ClusterProcess } from '../src/cluster-process.ts';
+import { ClusterProcess, command, succeed } from '../src/cluster-process.ts';
+import { offsiteScript } from '../src/lost-site/backup-host.ts';
+import { runProgram } from '../src/program.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
 
 /** On a busy host, a node can be slower than its peers for a moment. That warning stays in the heading for a minute. */
@@ -18,7 +24,7 @@ describeInBrowser('the dashboard of a cluster', (browser) => {
   });
   after(() => cluster?.[Symbol.asyncDispose]());
 
-  it('counts the commands that come through a proxy, and so does the proxy', async () => {
+  it('counts the commands that come through a proxy, as the proxy does, and names the large ones', async () => {
     await using proxy = await ProxyProcess.start(cluster.addresses);
     await using page = await browser().newPage();
     await page.goto(cluster.nodes[0]?.dashboard ?? '');
@@ -28,7 +34,49 @@ describeInBrowser('the dashboard of a cluster', (browser) => {
       await redis.incr('counter');
       await sleep(100);
     }
+    const large = 'x'.repeat(300_000);
+    await redis.set('report', large);
+    await redis.get('report');
+    await redis.hset('reports', 'first', large);
     redis.disconnect();
+    await page.getByRole('link', { name: 'Slow log' }).click();
+    for (const name of ['SET', 'GET', 'HSET'])
+      await page
+        .getByRole('grid', { name: 'Large' })
+        .getByRole('gridcell', { name: `${name} redis`, exact: true })
+        .waitFor();
+  });
+
+  it('shows the failure of the real off-site job, and then its copy', async function () {
+    if (!existsSync('/usr/bin/rclone')) skip(this, 'requires rclone');
+    const home = join(cluster.directory, 'job');
+    await mkdir(home);
+    await writeFile(join(home, 'holdfast'), `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@" --timeout 2m`, {
+      mode: 0o755,
+    });
+    await succeed('key', 'create', join(home, 'keys'));
+    const remote = join(home, 'remote');
+    const runJob = () =>
+      runProgram(['sh', offsiteScript], {
+        env: {
+          PATH: `${home}:/usr/bin:/bin`,
+          HOME: home,
+          TMPDIR: home,
+          HOLDFAST_NODE: cluster.addresses.join(),
+          BACKUP_DIR: join(home, 'local'),
+          BACKUP_KEY_FILE: join(home, 'keys'),
+          BACKUP_REMOTE: remote,
+        },
+      });
+    await using page = await browser().newPage();
+    await page.goto(new URL('#/backups', cluster.nodes[1]?.dashboard).href);
+    await page.getByText('No off-site job has reported.').waitFor();
+    await runJob();
+    await page.getByText(/^No copy was reported\. The last run failed: BACKUP_REMOTE must be/).waitFor();
+    await mkdir(remote);
+    const { code, stderr } = await runJob();
+    assert.equal(code, 0, stderr);
+    await page.getByText(/^The last copy is \d+ (s|min) old\.$/).waitFor();
   });
 
   it('shows the remaining nodes, also without a quorum and when its own node has died', async () => {

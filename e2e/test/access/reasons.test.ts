@@ -114,6 +114,25 @@ describe('the token and the reason of an ending', function () {
     await assertEnded(login, 'alice', 'logout');
   });
 
+  it("explain a package's reason, and only quote the same word from the command line or HTTP", async () => {
+    const [first, second, third] = [await logIn(), await logIn(), await logIn()];
+    await shop.redis.call('SESSION.END', first.id, 'REASON', 'logout ');
+    await shop.http(`DELETE /v1/sessions/${second.id}?reason=logout`);
+    await runCommand('delete', third.id, '--reason', 'logout');
+    for (const [login, by, description] of [
+      [first, 'shop', 'logged out (by shop)'],
+      [second, 'shop', 'ended by shop: "logout"'],
+      [third, 'root', 'ended by root: "logout"'],
+    ] as const) {
+      await assertEnded(login, by, 'logout');
+      assert.equal(
+        (await cluster.root.http(`GET /v1/history?user=${login.user}`)).json.items[0].description,
+        description,
+      );
+    }
+    assert.match((await runCommand('history', '--user', third.user)).stdout, /ended by root: "logout"/);
+  });
+
   it('refuse a bad reason before anything is deleted', async () => {
     const { id, user } = await logIn();
     for (const reason of ['', 'x'.repeat(101), 'two\nlines']) {

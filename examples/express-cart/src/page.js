@@ -3,7 +3,8 @@
 /** @param {{ user: string | undefined, goods: string[], cart: Record<string, number> }} state */
 export function page({ user, goods, cart }) {
   const body = user === undefined ? loggedOut : loggedIn(user, goods, cart);
-  return `<!doctype html><meta charset="utf-8"><title>A shop</title><style>${style}</style><main>${body}</main>`;
+  return `<!doctype html><meta charset="utf-8"><meta name="viewport" content="width=device-width">
+    <title>A shop</title><style>${style}</style><main>${body}</main>`;
 }
 
 const loggedOut = `<h1>A shop</h1><p id="who">You are logged out.</p>${button('/login/ada', 'Log in as Ada')}`;

@@ -7,6 +7,7 @@ import { devicesPage, errorPage, loginPage } from './pages.js';
 
 // The local cluster's proxy also listens on port 6378, in case a Redis of yours has 6379.
 const url = process.env.REDIS_URL ?? 'redis://127.0.0.1:6378';
+const { host } = new URL(url);
 const port = Number(process.env.PORT ?? 3000);
 
 const client = createClient({ url, disableOfflineQueue: true });
@@ -14,11 +15,19 @@ let isConnected = true;
 client.on('ready', () => {
   isConnected = true;
 });
-client.on('error', () => {
-  if (isConnected) console.error(`Waiting for Holdfast at ${new URL(url).host}. Start it with: npm start`);
+client.on('error', (error) => {
+  exitIfRefused(error);
+  if (isConnected) console.error(`Waiting for Holdfast at ${host}. Start it with: npm start`);
   isConnected = false;
 });
 await client.connect();
+await client.ping().catch(exitIfRefused);
+
+function exitIfRefused(error) {
+  if (!/^(NOAUTH|WRONGPASS)/.test(error.message)) return;
+  console.error(`Holdfast at ${host} requires a valid token. Set REDIS_URL=redis://:TOKEN@${host}`);
+  process.exit(1);
+}
 
 const store = new RedisStore({ client });
 const app = express();

@@ -3,6 +3,7 @@ const escapeHtml = (text) => String(text).replace(/[&<>"']/g, (character) => `&#
 const page = (body) => `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
+<meta name="viewport" content="width=device-width">
 <title>A first login</title>
 <body style="font: 1.1rem/1.5 system-ui; max-width: 36rem; margin: 3rem auto; padding: 0 1rem">
 ${body}`;

@@ -224,6 +224,15 @@ describe('session commands in Redis databases', () => {
     assert.equal(await out('delete --prefix sess: --created-before 2099-11-23'), '1');
   });
 
+  it('name the user whom a search with white space or decomposed accents has missed', async () => {
+    for (const key of ['s1', 's2']) await logIn(5, key, 'zoé');
+    await connections[5].del('s2');
+    for (const command of ['list', 'count', 'history', 'delete']) {
+      for (const user of ['zoé ', 'zoe\u0301'])
+        assert.match((await run(`${command} --user`, user)).stderr, /user "zoé" \("zo\\u00e9"\) differs only/, command);
+    }
+  });
+
   describe('a deletion by user', () => {
     it('warns of sessions without a user, whatever its count', async () => {
       await logIn(5, 'sess:phone', 'ann');

@@ -6,7 +6,13 @@ import { FakeIo } from './fake-io.ts';
 const device = 'Ann\u001b[2J\t\n\u202ephone';
 const item = {
   ...({ endedAt: 60_000, cause: 'deleted', device, db: 5, createdAt: 1_000, lastAccessedAt: 2_000 } as const),
-  ...{ user: 'ann', by: 'alice', reason: '\u202eticket "4711"', addresses: ['192.0.2.7', '\u001b[2J'] },
+  ...{
+    user: 'ann',
+    application: 'shop:',
+    by: 'alice',
+    reason: '\u202eticket "4711"',
+    addresses: ['192.0.2.7', '\u001b[2J'],
+  },
 };
 
 function run(line: string, history: Partial<UserHistory>, isTTY = false) {
@@ -24,7 +30,7 @@ describe('holdfast history', () => {
         stdout,
         /^1970-01-01T00:01:00.000Z\s+deleted\s+Ann\S+phone\s+5\s+1970\S+\s+1970\S+\s+192\.0\.2\.7,/m,
       );
-      assert.match(stdout, /\sended by alice: "\S+ticket \S+4711\S+"\n$/);
+      assert.match(stdout, /\sended by alice: "\S+ticket \S+4711\S+"\s+shop:\n$/);
       assert.ok(!stdout.includes('\u001b') && !stdout.includes('\u202e'));
       assert.match(stderr, /complete since 1970-01-01T00:00:00.500Z.*\n.*--cursor 7\.0/);
     });

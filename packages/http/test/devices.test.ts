@@ -115,6 +115,18 @@ describe("the routes for a user's devices", function () {
     assert.equal((await keysWithoutMarkers(connections[0])).length, 1);
   });
 
+  it('end the devices of several applications, tenants or databases only if asked to', async () => {
+    await logIn(0, 'fay', 'a');
+    await logIn(0, 'fay', 'b', recordKey('shop:@acme:login:d'));
+    await logIn(5, 'fay', 'c');
+    for (const within of ['', '&db=0', '&application=shop:']) {
+      const { status, json } = await as('alice', `DELETE /v1/devices?user=fay&device=all${within}`);
+      assert.deepEqual([status, json.error.code], [400, 'VALIDATION']);
+      assert.match(json.error.message, /applications: "shop:" in database 0, /);
+    }
+    assert.equal((await as('alice', 'DELETE /v1/devices?user=fay&device=all&allApplications')).json.deleted, 3);
+  });
+
   it('refuse a search outside the scope, which would otherwise seem to find the user logged out', async () => {
     for (const within of ['db=0', 'db=3', 'application=blog:', 'db=5&application=blog:']) {
       for (const route of ['GET /v1/devices?', 'GET /v1/devices/history?', 'DELETE /v1/devices?device=all&'])

@@ -34,13 +34,13 @@ describe("a node's watch of the cluster", () => {
     assert.deepEqual(start(2, ['n1', 'n2']).told(), ['member: n1 is the leader']);
   });
 
-  it('knows since when a member is down only if it has seen it up', () => {
+  it('knows since when a member is down only if it has seen it up', async () => {
     const { clock, cluster, watch } = start(1, ['n1', 'n2', 'n3'], 3);
     const startedAtMs = clock.wallMs();
     cluster.nodes = cluster.nodes.map((node, at) => ({ ...node, isUp: at === 0 }));
     watch.poll();
     assert.deepEqual([watch.downSinceMs(2), watch.downSinceMs(3)], [startedAtMs, startedAtMs]);
-    clock.advance(2_000);
+    await clock.pass(2_000);
     assert.deepEqual([watch.downSinceMs(2), watch.downSinceMs(3)], [startedAtMs, null]);
   });
 });

@@ -31,6 +31,7 @@ function endingOf(text: string): object {
     device: text,
     addresses: [text],
     db: 5,
+    application: text,
     createdAt: time,
     lastAccessedAt: time,
   };
@@ -149,6 +150,19 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     port.overview = overviewOf({ offsiteBackup: { copiedAtMs, problem: '<b>no</b>', staleAfterMs: 3_600_000 } });
     await open('#/backups');
     await page.getByText(/The last copy is 4 h.* old. The next is overdue. The last run failed: <b>no/).waitFor();
+  });
+
+  it('shows every warning about backups, and says when there is no schedule', async () => {
+    const findings = ['backup-damaged', 'backup-stalled', 'backup-old'].map(
+      (code) => ({ code, level: 'warning', text: `A ${code} finding.`, command: null }) as const,
+    );
+    port.overview = overviewOf({ checks: [{ name: 'backups', level: 'warning', summary: '', findings }] });
+    await open('#/backups');
+    for (const { text } of findings) await page.getByText(text).waitFor();
+    await page.getByRole('row', { name: /^n1 every 1 h 12 min ago/ }).waitFor();
+    port.overview = overviewOf({ nodes: [nodeOf('n1', { backupEveryMs: null })] });
+    await page.getByText('No running node takes scheduled backups.').waitFor();
+    assert.equal(await page.getByRole('grid').count(), 0);
   });
 
   it('can be used by keyboard alone', async () => {

@@ -27,6 +27,7 @@ export function nodeOf(name: string, changes: Partial<NodeOverview> = {}): NodeO
     writeP99Ms: 6.1,
     backupAtMs: null,
     backupProblem: null,
+    backupEveryMs: 3_600_000,
     ...changes,
   };
 }

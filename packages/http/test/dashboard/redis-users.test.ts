@@ -37,7 +37,7 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
       await using page = await search(user);
       await page.getByText(/^2 sessions ·/).waitFor();
       await page.getByRole('heading', { name: user, exact: true }).waitFor();
-      const row = page.getByRole('listitem').filter({ hasText: 'Database 3' });
+      const row = page.getByRole('listitem').filter({ hasText: 'database 3' });
       await row.getByRole('link', { name: key, exact: true }).click();
       await page.getByRole('heading', { name: key, exact: true }).waitFor();
       await page.getByRole('button', { name: 'Show data' }).click();

@@ -56,7 +56,7 @@ export class StubServer implements AsyncDisposable {
     }
     response.writeHead(200, { 'content-type': 'text/event-stream' });
     while (!response.closed && !(this.overview instanceof Error)) {
-      response.write(`data: ${JSON.stringify(stream())}\n\n`);
+      response.write(`id: 12.1\ndata: ${JSON.stringify(stream())}\n\n`);
       await pause(TOLD_EVERY_MS);
     }
     response.end();
@@ -77,12 +77,23 @@ export class StubServer implements AsyncDisposable {
       this.sessions = this.sessions.filter((session) => !chosen.includes(session));
       return json({ deleted: chosen.length });
     }
-    if (path === '/v1/devices') return json({ items: chosen.map(deviceOf), complete: true });
+    if (path === '/v1/devices')
+      return json({ items: chosen.map(deviceOf), complete: true, applications: [], similarUsers: [] });
     return json(query.has('id') ? chosen[0] : { items: chosen, cursor: null });
   }
 
   #event(): unknown {
-    return { ...this.sessions[0], type: 'update', time: new Date().toISOString(), next: '12.1' };
+    const text = this.sessions[0]?.id ?? null;
+    return {
+      ...this.sessions[0],
+      type: 'update',
+      time: new Date().toISOString(),
+      next: '12.1',
+      revision: 12,
+      cause: text,
+      by: text,
+      reason: text,
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

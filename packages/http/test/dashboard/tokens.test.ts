@@ -26,7 +26,7 @@ describeInBrowser('the dashboard, with an access token', function (browser) {
     return token;
   }
 
-  before(() => server.node.client().store('s1', { cart: [] }));
+  before(() => server.node.client().store('s1', { cart: [] }, { user: 'ann' }));
 
   it('tells a monitor how to get to the sessions, and offers no search that would fail', async () => {
     await using page = await logIn(server.address, await createToken('monitor'));
@@ -41,18 +41,23 @@ describeInBrowser('the dashboard, with an access token', function (browser) {
     }
   });
 
-  it('shows the sessions to a reader, and names the role that may delete one', async () => {
+  it('shows the sessions to a reader, and offers no deletion', async () => {
     await using page = await logIn(server.address, await createToken('read'));
-    await page.getByRole('link', { name: 'Sessions', exact: true }).click();
-    await page.getByRole('link', { name: 's1' }).click();
-    await page.getByRole('button', { name: 'Delete this session' }).click();
-    await page.locator('dialog').getByRole('button', { name: 'Delete' }).click();
-    await page.getByText('use a token with the role app').waitFor();
+    for (const [address, text] of [
+      ['sessions/s1', 'Show data'],
+      ['sessions?prefix=s', '1 user logged in'],
+      ['sessions?user=ann', 'Unnamed device'],
+    ] as const) {
+      await page.goto(`http://${server.address}/#/${address}`);
+      await page.getByText(text).waitFor();
+      assert.equal(await page.getByRole('button', { name: /Delete|Log out/ }).count(), 0, address);
+    }
   });
 
   it('shows a token with a scope its sessions, without an alarm, and does not ask for the rest', async () => {
     await using page = await logIn(server.address, await createToken('read', 's'));
     await page.getByRole('link', { name: 's1' }).waitFor();
+    assert.equal(await page.getByRole('combobox').count(), 0, 'a scope has one database');
     const refused: string[] = [];
     page.on('request', (request) => void (/v1.(cluster|slowlog)/.test(request.url()) && refused.push(request.url())));
     await page.clock.install();

@@ -36,7 +36,9 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await page.goto(`http://${server.node.http}/#/backups`);
     await page.getByRole('link', { name: 'Sessions', exact: true }).click();
   });
-  afterEach(() => assert.doesNotMatch([...addresses, ...audited].join('\n'), /[0-9a-f]{16}|sess(:|%3A)|shop/));
+  afterEach(() =>
+    assert.doesNotMatch([...addresses, ...audited].join('\n'), /[0-9a-f]{16}|sess(:|%3A)|(?<!application=)shop/),
+  );
   after(() => page?.close());
 
   const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
@@ -135,7 +137,7 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
       await page.getByRole('link', { name: `shop: in database ${db}` }).click();
       await click('Log out all of these');
       await confirm('Log out');
-      await see(/^0 sessions with the prefix/);
+      await see(/^0 sessions of the application/);
       assert.deepEqual(
         [(await keysWithoutMarkers(redis)).length, (await keysWithoutMarkers(connections[other])).length],
         [0, 1],
@@ -200,6 +202,16 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
     await see('an application without a login package');
     await page.goto(`http://${server.node.http}/#/sessions?user=nobody`);
     await see('The name must match exactly');
+  });
+
+  it("do not doubt the logout of an application's only user", async () => {
+    await client.store(`shop:login:d${secret()}`, '{}', { user: 'only' });
+    await client.store(`sess:${secret()}`, 1);
+    await search({ User: 'only' });
+    await click('Log out everywhere');
+    await confirm('Log out');
+    await see(/the user is logged out/);
+    assert.doesNotMatch(await page.getByRole('main').innerText(), /still be logged in|login package/);
   });
 
   it('count a transition record only once it has been used, and the users of the last five minutes', async () => {

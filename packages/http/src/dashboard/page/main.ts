@@ -1,6 +1,6 @@
 /** The dashboard, in the browser. */
 import { ClusterFeed } from './feeds/cluster-feed.ts';
-import { isHelpdesk } from './feeds/rights.ts';
+import { isHelpdesk, login } from './feeds/rights.ts';
 import { moveByArrows } from './markup/arrows.ts';
 import { duration } from './markup/format.ts';
 import { showHints } from './markup/hints.ts';
@@ -12,6 +12,7 @@ import { backupsPage } from './pages/backups.ts';
 import { eventsPage } from './pages/events.ts';
 import { findUserPage } from './pages/find-user.ts';
 import { incompleteLinkPage } from './pages/incomplete-link.ts';
+import { logInAgainPage } from './pages/log-in-again.ts';
 import { overviewPage } from './pages/overview.ts';
 import type { Page } from './pages/page.ts';
 import { sessionPage } from './pages/session.ts';
@@ -38,6 +39,7 @@ let address = allowedAddress();
 let page = pageOf(address);
 
 function pageOf({ name, id, query, isIncomplete }: Address): Page {
+  if (login.signal.aborted) return logInAgainPage;
   if (isIncomplete) return incompleteLinkPage;
   if (id !== undefined) return isHelpdesk ? findUserPage(query) : sessionPage(id);
   if (name === 'sessions') {
@@ -68,9 +70,15 @@ function draw(): void {
   if (feed.isOff && !limitedPages.includes(address.name)) navigate();
   const isOverview = page === overviewPage;
   const { level, title } = bannerOf(feed);
-  document.title = `${level === 'good' || feed.isOff ? '' : `${title} · `}${page.title} · Holdfast`;
-  tabIcon(feed.isOff ? 'unknown' : level);
-  show(document.getElementById('page') as HTMLElement, [
+  const hasHealth = !feed.isOff && page !== logInAgainPage;
+  document.title = `${level === 'good' || !hasHealth ? '' : `${title} · `}${page.title} · Holdfast`;
+  tabIcon(hasHealth ? level : 'unknown');
+  const root = document.getElementById('page') as HTMLElement;
+  if (page === logInAgainPage) {
+    show(root, [vnode('main', {}, ...page.draw(feed))]);
+    return;
+  }
+  show(root, [
     header(),
     vnode(
       'main',
@@ -108,6 +116,11 @@ addEventListener('popstate', () => {
   // Move keyboard and screen reader users to the top of the new page.
   scrollTo(0, 0);
   document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true });
+});
+
+login.signal.addEventListener('abort', () => {
+  navigate();
+  draw();
 });
 
 drawWith(draw);

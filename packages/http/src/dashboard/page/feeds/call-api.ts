@@ -1,4 +1,5 @@
-import { isVerified } from './rights.ts';
+import { noteDateHeader } from './node-clock.ts';
+import { isVerified, login } from './rights.ts';
 
 /** The JSON body of an error response. */
 export interface ErrorDocument {
@@ -43,7 +44,12 @@ export async function callApi(path: string, options: Pick<RequestInit, 'method' 
     options.signal?.throwIfAborted();
     throw new ApiError({ code: 'UNREACHABLE', message: 'this node is not responding' });
   });
+  noteDateHeader(response.headers.get('date'));
   if (response.ok) return response;
+  if (response.status === 401) {
+    login.abort();
+    throw new ApiError({ code: 'NOT_AUTHORISED', message: 'your token is no longer valid' });
+  }
   const { error } = (await response.json().catch(() => ({}))) as ErrorDocument;
   // The node can verify the token now, so it will serve the page for that role.
   if (error?.role === 'helpdesk' && !isVerified) location.reload();

@@ -2,7 +2,8 @@ import type { Overview } from '@holdfast/protocol';
 import { redraw } from '../markup/redraw.ts';
 import { type ApiError, apiErrorOf, callApi } from './call-api.ts';
 import { documents } from './documents.ts';
-import { hasScope, isHelpdesk } from './rights.ts';
+import { nodeNowMs, setNodeTime } from './node-clock.ts';
+import { hasScope, isHelpdesk, login } from './rights.ts';
 
 const AGAIN_MS = 1_000;
 const SILENT_MS_MAX = 5_000;
@@ -31,14 +32,13 @@ export class ClusterFeed {
     return this.ageMs > (document.hidden ? 3 * HIDDEN_EVERY_MS : SILENT_MS_MAX);
   }
 
-  /** The current time by the node's clock, because the browser's clock may be wrong. */
   get nowMs(): number {
-    return this.overview === undefined ? Date.now() : this.overview.atMs + this.ageMs;
+    return nodeNowMs();
   }
 
   /** Keeps the overview up to date for as long as the page is open, unless the token may not see it. */
   async follow(): Promise<void> {
-    while (!this.isOff) {
+    while (!this.isOff && !login.signal.aborted) {
       const turn = new AbortController();
       const end = () => turn.abort();
       document.addEventListener('visibilitychange', end, { once: true });
@@ -62,6 +62,7 @@ export class ClusterFeed {
   #take(overview: Overview): void {
     this.overview = overview;
     this.refusal = undefined;
+    setNodeTime(overview.atMs);
     this.#updatedAtMs = performance.now();
     redraw();
   }

@@ -1,4 +1,5 @@
 /** A user's devices and history. Every role reads them by these routes, and no read counts as an access. */
+import type { Application } from '@holdfast/protocol';
 import type { LoginKey, LoginState } from '@holdfast/protocol/login-records';
 import { call } from './sessions.ts';
 
@@ -33,6 +34,8 @@ export interface Devices {
   /** The most recently used comes first. */
   readonly items: readonly Device[];
   readonly complete: boolean;
+  readonly applications: readonly Application[];
+  readonly similarUsers: readonly string[];
 }
 
 /** An event that concerns all users, such as a restore, has only `endedAt`. */
@@ -44,6 +47,7 @@ export interface Ending {
   readonly device: string | null;
   readonly addresses: readonly string[];
   readonly db: number | null;
+  readonly application: string | null;
   readonly createdAt: string | null;
   readonly lastAccessedAt: string | null;
 }
@@ -56,7 +60,7 @@ export interface History {
 }
 
 /** A row's name, `all`, or one session's ID. */
-export type Target = { readonly device: string } | { readonly sessionId: string };
+export type Target = { readonly device: string; readonly allApplications?: 'true' } | { readonly sessionId: string };
 
 export function readDevices(search: UserSearch): Promise<Devices> {
   return call('v1/devices', { ...search });

@@ -3,14 +3,14 @@ import { ApiError, callApi, type ErrorDocument } from './call-api.ts';
 /**
  * Yields the JSON documents of a server-sent event stream. Unlike `EventSource`, it reports why a request failed.
  * @param silentMsMax idle time after which the stream counts as broken, since a partition closes no connection
- * @param onActivity called for every received chunk, even one without a document
+ * @param onPosition called with the ID from which the stream can resume. The node also sends IDs without a document
  * @throws {ApiError}
  */
 export async function* documents<T>(
   path: string,
   silentMsMax: number,
   signal: AbortSignal,
-  onActivity: () => void = () => {},
+  onPosition: (id: string) => void = () => {},
 ): AsyncGenerator<T> {
   const silence = new AbortController();
   const fallSilent = () => silence.abort(new ApiError({ code: 'TIMEOUT', message: 'this node is not responding' }));
@@ -18,11 +18,10 @@ export async function* documents<T>(
   try {
     const response = await callApi(path, { signal: AbortSignal.any([signal, silence.signal]) });
     const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
-    let rest = '';
+    let [rest, id] = ['', ''];
     for (;;) {
       const { done = true, value = '' } = (await reader?.read().catch(broken(signal, silence.signal))) ?? {};
       if (done) return;
-      onActivity();
       clearTimeout(timer);
       timer = setTimeout(fallSilent, silentMsMax);
       const lines = (rest + value).split(/\r?\n/);
@@ -31,6 +30,9 @@ export async function* documents<T>(
         // The node sends a comment line when it fails to build a document. End the stream: the caller then makes a new
         // request, whose response reports the error.
         if (line.startsWith(':')) return;
+        if (line.startsWith('id:')) id = line.slice('id:'.length).trim();
+        // An ID counts only once its event is complete.
+        if (line === '' && id !== '') onPosition(id);
         if (line.startsWith('data:')) yield read<T>(line.slice('data:'.length));
       }
     }

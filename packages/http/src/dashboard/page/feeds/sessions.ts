@@ -28,6 +28,11 @@ export interface SessionEvent extends SessionItem {
   readonly type: string;
   readonly time: string;
   readonly next: string;
+  /** The change's own. The metadata of a deleted session has that of its last write. */
+  readonly revision: number;
+  readonly cause: string | null;
+  readonly by: string | null;
+  readonly reason: string | null;
 }
 
 export interface SessionPage {

@@ -1,6 +1,6 @@
-import type { NodeOverview, OffsiteBackup } from '@holdfast/protocol';
+import type { CheckFinding, NodeOverview, OffsiteBackup, Overview } from '@holdfast/protocol';
 import { duration, exactTime } from '../markup/format.ts';
-import { type VNode, vnode } from '../markup/vnode.ts';
+import { type Child, type VNode, vnode } from '../markup/vnode.ts';
 import { command } from '../parts/command.ts';
 import { eventList } from '../parts/event-list.ts';
 import { unknown } from '../parts/exact.ts';
@@ -8,7 +8,7 @@ import { panel } from '../parts/panel.ts';
 import { type Row, table } from '../parts/table.ts';
 import type { Page } from './page.ts';
 
-const columns = [{ name: 'Node' }, { name: 'Last backup' }, { name: 'Error' }];
+const columns = [{ name: 'Node' }, { name: 'Schedule' }, { name: 'Last backup' }];
 
 const commands = [
   ['Create a backup', 'holdfast backup create ./backup'],
@@ -25,15 +25,7 @@ export const backupsPage: Page = {
   draw: ({ overview, nowMs }) => [
     vnode('h1', { tabindex: -1 }, 'Backups'),
     overview !== undefined && panel('Off-site backup', offsite(overview.offsiteBackup, nowMs)),
-    overview !== undefined &&
-      panel(
-        'Last backup by node',
-        table(
-          'Last backup by node',
-          columns,
-          overview.nodes.map((node) => rowOf(node, nowMs)),
-        ),
-      ),
+    overview !== undefined && panel('Scheduled backups', ...scheduled(overview, nowMs)),
     overview !== undefined &&
       panel(
         'Backup history',
@@ -55,7 +47,7 @@ export const backupsPage: Page = {
 };
 
 function offsite(backup: OffsiteBackup | null | undefined, nowMs: number): VNode {
-  if (!backup) return vnode('p', {}, 'No off-site job has reported since the cluster started.');
+  if (!backup) return vnode('p', {}, 'No off-site job has reported.');
   const { copiedAtMs, problem, staleAfterMs } = backup;
   return vnode(
     'p',
@@ -66,22 +58,33 @@ function offsite(backup: OffsiteBackup | null | undefined, nowMs: number): VNode
   );
 }
 
-function rowOf({ name, address, backupAtMs, backupProblem }: NodeOverview, nowMs: number): Row {
+/** The warnings are those of `holdfast doctor`. The off-site job's have their own panel. */
+function scheduled({ checks = [], nodes }: Overview, nowMs: number): readonly Child[] {
+  const findings = checks.find(({ name }) => name === 'backups')?.findings ?? [];
+  const warnings = findings.filter(({ code, level }) => level !== 'notice' && !code.startsWith('offsite-'));
+  const rows = nodes.map((node) => rowOf(node, nowMs));
+  return [
+    ...warnings.map(warning),
+    nodes.some(({ backupEveryMs, backupAtMs }) => (backupEveryMs ?? backupAtMs) !== null)
+      ? table('Last backup by node', columns, rows)
+      : vnode('p', {}, 'No running node takes scheduled backups. The commands below show how to start them.'),
+  ];
+}
+
+function warning({ text, command: helps }: CheckFinding): Child {
+  return vnode('div', { class: 'doubt' }, vnode('p', {}, text), helps !== null && command(helps));
+}
+
+function rowOf({ name, address, state, backupAtMs, backupEveryMs = null }: NodeOverview, nowMs: number): Row {
+  const none = state === 'up' ? 'none' : unknown;
   return {
     key: address,
     cells: [
       { shown: name },
+      { shown: backupEveryMs === null ? none : `every ${duration(backupEveryMs)}` },
       backupAtMs === null
-        ? { shown: unknown }
+        ? { shown: none }
         : { shown: `${duration(nowMs - backupAtMs)} ago`, hint: exactTime(backupAtMs) },
-      {
-        shown:
-          backupProblem === null
-            ? backupAtMs === null
-              ? unknown
-              : 'none'
-            : vnode('strong', { class: 'alarm' }, backupProblem),
-      },
     ],
   };
 }

@@ -1,6 +1,7 @@
-import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
+import { type ApiError, apiErrorOf, notDone } from '../feeds/call-api.ts';
 import { endDevices } from '../feeds/devices.ts';
 import { locate } from '../feeds/keys.ts';
+import { mayDelete } from '../feeds/rights.ts';
 import {
   deleteSession,
   listAtPrefix,
@@ -10,9 +11,8 @@ import {
   readMetadata,
 } from '../feeds/sessions.ts';
 import { bytes, duration, exactTime, many, relative } from '../markup/format.ts';
-import { notice } from '../markup/notice.ts';
 import { redraw } from '../markup/redraw.ts';
-import { formatted, shortened, visible } from '../markup/text.ts';
+import { formatted, quoted, shortened, visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
 import { confirmDeletion } from '../parts/confirm-dialog.ts';
 import { members } from '../parts/members.ts';
@@ -30,7 +30,7 @@ export function sessionPage(id: string): Page {
   let known: Known | undefined;
   let data: Child | undefined;
   let refusal: ApiError | undefined;
-  let showsId = false;
+  let [showsId, hasLeft] = [false, false];
 
   /** Runs an action, then redraws with its result or error. */
   const attempt = async (act: () => Promise<void>) => {
@@ -58,17 +58,22 @@ export function sessionPage(id: string): Page {
     attempt(async () => {
       data = members(await readMembers(id, offsets.at(-1) ?? 0), offsets, showPage);
     });
-  const remove = async (session: Known) => {
-    const text = 'Its user will be logged out and its data deleted. This cannot be undone.';
-    const reason = await confirmDeletion({ title: 'Delete this session?', text, yes: 'Delete' });
-    if (reason === undefined) return;
-    await attempt(async () => {
-      const { user } = session.metadata;
-      const existed =
-        user === null ? await deleteSession(id, reason) : (await endDevices({ user }, { sessionId: id }, reason)) > 0;
-      notice(existed ? 'Session deleted.' : 'This session had already ended, or has a new ID.');
-      go(searchTarget('sessions', user === null ? {} : { user }));
+  const remove = async ({ metadata: { user } }: Known) => {
+    let isDeleted = false;
+    await confirmDeletion({
+      title: 'Delete this session?',
+      facts: { Session: short, User: user === null ? '' : quoted(user) },
+      text: 'Its user will be logged out and its data deleted. This cannot be undone.',
+      yes: 'Delete',
+      async act(reason) {
+        const existed =
+          user === null ? await deleteSession(id, reason) : (await endDevices({ user }, { sessionId: id }, reason)) > 0;
+        isDeleted = true;
+        return existed ? 'Session deleted.' : 'This session had already ended, or has a new ID.';
+      },
+      describeFailure: (error) => notDone('The session', 'deleted', error),
     });
+    if (isDeleted && !hasLeft) go(searchTarget('sessions', user === null ? {} : { user }));
   };
   const toggleId = () => {
     showsId = !showsId;
@@ -82,6 +87,9 @@ export function sessionPage(id: string): Page {
   const [short, whole] = [shortened(key), visible(key)];
   return {
     title: 'Session',
+    leave() {
+      hasLeft = true;
+    },
     draw: ({ nowMs }) => [
       vnode('p', { class: 'path' }, vnode('a', { href: '#/sessions' }, 'Sessions')),
       vnode(
@@ -96,7 +104,9 @@ export function sessionPage(id: string): Page {
         vnode('p', { role: 'status' }, 'No quorum: showing the local copy, which may be stale.'),
       known !== undefined && panel('Metadata', details(known, nowMs)),
       known !== undefined && panel('Data', data ?? concealed(known, reveal)),
-      known !== undefined && button('Delete this session', () => known && remove(known), { class: 'danger' }),
+      known !== undefined &&
+        mayDelete &&
+        button('Delete this session', () => known && remove(known), { class: 'danger' }),
     ],
   };
 }

@@ -1,6 +1,7 @@
 import { deviceIn } from '@holdfast/protocol/login-records';
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
 import { idIn, ownTags } from '../feeds/keys.ts';
+import { mayDelete } from '../feeds/rights.ts';
 import { findSessions, type SessionItem, type SessionPage } from '../feeds/sessions.ts';
 import { bytes, count, exactTime, relative } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
@@ -68,7 +69,7 @@ export function sessionsPage(query: URLSearchParams): Page {
       }
     });
   const deleteAll = async () => {
-    if ((await askToDeleteMatching(conditions)) && !hasLeft) go(searchTarget('sessions', conditions));
+    if ((await askToDeleteMatching(conditions, () => hasLeft)) && !hasLeft) go(searchTarget('sessions', conditions));
   };
   const readLatest = async () => {
     // The page is complete without this figure, so a failure only omits it.
@@ -98,7 +99,7 @@ export function sessionsPage(query: URLSearchParams): Page {
           'div',
           { class: 'above' },
           vnode('p', { class: 'big', role: 'status' }, ...total),
-          mayDeleteAll(conditions) && button('Delete all matching', deleteAll, { class: 'danger' }),
+          mayDelete && mayDeleteAll(conditions) && button('Delete all matching', deleteAll, { class: 'danger' }),
         ),
         table('Sessions', columns, rows),
       ),

@@ -1,13 +1,14 @@
+import { plainName, SIMILAR_USERS_DIFFER } from '@holdfast/protocol/similar-users';
 import { type ApiError, apiErrorOf } from '../feeds/call-api.ts';
 import { type Devices, type History, readDevices, readHistory, type UserSearch } from '../feeds/devices.ts';
 import { type Doubts, findDoubts } from '../feeds/doubts.ts';
-import { isHelpdesk } from '../feeds/rights.ts';
+import { mayDelete } from '../feeds/rights.ts';
 import { count, many, relative } from '../markup/format.ts';
 import { redraw } from '../markup/redraw.ts';
 import { quoted, visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
 import { avatar } from '../parts/avatar.ts';
-import { deviceList } from '../parts/devices.ts';
+import { deviceList, placeOf } from '../parts/devices.ts';
 import { endings } from '../parts/endings.ts';
 import { askToEndDevice, askToLogOut, describeLimits, userlessNotes } from '../parts/log-out.ts';
 import { panel } from '../parts/panel.ts';
@@ -20,11 +21,16 @@ const SHOWN_STEP = 50;
 /** Shows a user's devices, and how the earlier sessions ended. */
 export function userPage(search: UserSearch): Page {
   let devices: Devices | undefined;
+  /** The user's devices without the search's limits. */
+  let everywhere: Devices | undefined;
   let doubts: Doubts | undefined;
   let history: History | undefined;
   let refusal: ApiError | undefined;
   let historyRefusal: ApiError | undefined;
   let shown = SHOWN_STEP;
+  let hasLeft = false;
+  const { user } = search;
+  const limits = describeLimits(search);
 
   const loadHistory = async (earlier?: History) => {
     try {
@@ -38,19 +44,23 @@ export function userPage(search: UserSearch): Page {
   };
   const load = async () => {
     try {
-      devices = await readDevices(search);
-      refusal = undefined;
+      [devices, everywhere] = await Promise.all([
+        readDevices(search),
+        limits === '' ? undefined : readDevices({ user }),
+      ]);
+      [refusal, doubts] = [undefined, undefined];
     } catch (error) {
       [devices, refusal] = [undefined, apiErrorOf(error)];
     }
     redraw();
-    if (devices === undefined) return;
-    void loadHistory();
-    doubts = await findDoubts(search, devices.items);
+    const found = devices;
+    if (found === undefined) return;
+    await loadHistory();
+    doubts = await findDoubts(search, found, history?.items);
     redraw();
   };
   const reloadIf = async (hasActed: Promise<boolean>) => {
-    if (!(await hasActed)) return;
+    if (!(await hasActed) || hasLeft) return;
     // The button that had the focus is about to disappear.
     document.querySelector('h1')?.focus({ preventScroll: true });
     await load();
@@ -61,47 +71,61 @@ export function userPage(search: UserSearch): Page {
   };
   void load();
 
-  const limits = describeLimits(search);
-  const actions = ({ items }: Devices): Child =>
-    vnode(
-      'div',
-      { class: 'buttons' },
-      button('Refresh', load),
-      items.length > 0 &&
-        button(
-          limits === '' ? 'Log out everywhere' : 'Log out all of these',
-          () => reloadIf(askToLogOut(search, items)),
-          {
-            class: 'danger',
-          },
-        ),
-    );
-  const devicesPanel = ({ items }: Devices, nowMs: number): Child =>
-    panel(
+  const logOut = (found: Devices): Child =>
+    button(limits === '' ? 'Log out everywhere' : 'Log out all of these', () => reloadIf(askToLogOut(search, found)), {
+      class: 'danger',
+    });
+  const devicesPanel = ({ items, similarUsers }: Devices, nowMs: number): Child => {
+    const elsewhere = everywhere === undefined ? 0 : sessionsIn(everywhere.items) - sessionsIn(items);
+    const spellings = doubts?.spellings ?? similarUsers;
+    const isCertain =
+      doubts !== undefined && (doubts.userless ?? 'none') === 'none' && spellings.length + elsewhere === 0;
+    return panel(
       'Devices',
-      applications(search, items),
+      vnode('div', { class: 'notes', role: 'status' }, ...nameNotes(search, spellings)),
+      applications(search, everywhere?.items ?? items),
       items.length === 0
-        ? vnode('p', {}, whyNoSession(history, historyRefusal === undefined))
+        ? vnode('p', {}, whyNoSession(limits, history, historyRefusal === undefined, isCertain))
         : deviceList(items.slice(0, shown), nowMs, (row, name) => reloadIf(askToEndDevice(search, row, items, name))),
       items.length > shown && button('Show more', showMore),
-      doubts !== undefined && notes(search, doubts),
+      vnode(
+        'div',
+        { class: 'notes', role: 'status' },
+        elsewhere > 0 &&
+          vnode(
+            'p',
+            { class: 'doubt' },
+            `This user ID has ${many(elsewhere, 'other session')}, which this page neither shows nor ends.`,
+          ),
+        (doubts?.userless ?? 'none') !== 'none' &&
+          vnode('p', { class: 'below' }, userlessNotes[doubts?.userless ?? 'none']),
+      ),
     );
+  };
 
   return {
     title: 'User',
+    leave() {
+      hasLeft = true;
+    },
     draw: ({ nowMs }) => [
       vnode('p', { class: 'path' }, vnode('a', { href: '#/sessions' }, 'Sessions')),
       vnode(
         'div',
         { class: 'person' },
-        avatar(search.user),
+        avatar(user),
         vnode(
           'div',
           { class: 'who' },
-          vnode('h1', { tabindex: -1 }, visible(search.user)),
+          vnode('h1', { tabindex: -1 }, user === plainName(user) ? visible(user) : quoted(user)),
           vnode('p', { role: 'status' }, refusal === undefined ? summary(devices, limits, nowMs) : ''),
         ),
-        devices !== undefined && actions(devices),
+        vnode(
+          'div',
+          { class: 'buttons' },
+          button('Refresh', load),
+          mayDelete && devices !== undefined && devices.items.length > 0 && logOut(devices),
+        ),
       ),
       refusal !== undefined && refused(refusal),
       devices !== undefined && devicesPanel(devices, nowMs),
@@ -115,49 +139,71 @@ export function userPage(search: UserSearch): Page {
   };
 }
 
-/** @param mayArrive whether a missing history is still being read */
-function whyNoSession(history: History | undefined, mayArrive: boolean): string {
-  if (history === undefined && mayArrive) return 'No session has this user.';
+/**
+ * @param mayArrive whether a missing history is still being read
+ * @param isCertain whether nothing suggests a login that the search has missed
+ */
+function whyNoSession(limits: string, history: History | undefined, mayArrive: boolean, isCertain: boolean): string {
+  const none = `No session ${limits && `${limits} `}has this user`;
+  if (history === undefined && mayArrive) return `${none}.`;
   if (history?.items.some(({ cause }) => cause !== 'restore'))
-    return 'No session has this user any more, so the user is logged out. The history below shows how the sessions ended.';
-  return 'No session has this user. The name must match exactly, and is usually the account’s ID.';
+    return `${none} any more${isCertain ? ', so the user is logged out' : ''}. The history below shows how the sessions ended.`;
+  return `${none}. The name must match exactly, and is usually the account’s ID.`;
+}
+
+function sessionsIn(items: Devices['items']): number {
+  return items.reduce((sum, row) => sum + row.count, 0);
 }
 
 function summary(devices: Devices | undefined, limits: string, nowMs: number): string {
   if (devices === undefined) return 'Searching…';
   const { items, complete } = devices;
-  const sessions = items.reduce((sum, row) => sum + row.count, 0);
+  const sessions = sessionsIn(items);
   const total = complete ? many(sessions, 'session') : `Over ${count(sessions)} sessions`;
   const lastUsed = items[0] && ` · last used ${relative(Date.parse(items[0].lastAccessedAt), nowMs)}`;
   return `${total}${limits && ` ${limits}`}${lastUsed ?? ''}`;
 }
 
-/** Links that limit the page to one application, because the same name can be another person in each. */
+/**
+ * Links that limit the page to the login records with exactly one prefix, because the same name can be another person under
+ * each. Other sessions can only be limited to their database.
+ */
 function applications(search: UserSearch, items: Devices['items']): Child {
-  const { user } = search;
-  const chip = (label: string, within: Omit<UserSearch, 'user'>): Child =>
-    link(searchTarget('sessions', { user, ...within }), { class: 'tag' }, label);
-  if (describeLimits(search) !== '') return vnode('p', { class: 'chips' }, chip('Show all applications', {}));
+  const chip = (label: string, within: Omit<UserSearch, 'user'>): Child => {
+    const isCurrent = describeLimits({ user: '', ...within }) === describeLimits(search);
+    return link(
+      searchTarget('sessions', { user: search.user, ...within }),
+      { class: 'tag', 'aria-current': isCurrent && 'true' },
+      label,
+    );
+  };
   const chips = new Map<string, Child>();
-  for (const { db, application } of items) {
-    const label = application ? `${visible(application)} in database ${db}` : `database ${db}`;
-    // The prefix also covers the application's other sessions, but a helpdesk may not search by it.
-    const within = application && (isHelpdesk ? { application } : { prefix: application });
-    chips.set(label, chip(label, { db: `${db}`, ...within }));
+  for (const row of items.toSorted((left, right) => placeOf(left).localeCompare(placeOf(right)))) {
+    const { db, application } = row;
+    chips.set(placeOf(row), chip(placeOf(row), { db: `${db}`, ...(application && { application }) }));
   }
-  return chips.size > 1 && vnode('p', { class: 'chips' }, 'Show only', ...chips.values());
+  const all = describeLimits(search) !== '' && chip('Show all applications', {});
+  return (
+    (chips.size > 1 || all !== false) &&
+    vnode('p', { class: 'chips' }, chips.size > 0 && 'Show only', ...chips.values(), all)
+  );
 }
 
-function notes(search: UserSearch, { userless, spellings }: Doubts): Child {
-  const others = spellings.map((user) =>
+/** Links to the names that the search may have meant. */
+function nameNotes(search: UserSearch, spellings: readonly string[]): readonly Child[] {
+  const note = (before: string, user: string, after: string): Child =>
     vnode(
       'p',
       { class: 'doubt' },
-      'The user ',
+      before,
       link(searchTarget('sessions', { ...search, user }), {}, quoted(user)),
-      ' has sessions, and differs only in letter case or white space.',
-    ),
-  );
-  const note = userless !== 'none' && vnode('p', { class: 'below' }, userlessNotes[userless]);
-  return vnode('div', { class: 'notes', role: 'status' }, ...others, note);
+      after,
+    );
+  const plain = plainName(search.user);
+  const isOdd = plain !== search.user && plain !== '' && !spellings.includes(plain);
+  return [
+    ...spellings.map((user) => note('The user ', user, ` has sessions, and ${SIMILAR_USERS_DIFFER}.`)),
+    isOdd &&
+      note('This name has white space, invisible characters or decomposed accents. Without them, it is ', plain, '.'),
+  ];
 }

@@ -1,4 +1,5 @@
-import type { Device } from '../feeds/devices.ts';
+import type { Device, Ending } from '../feeds/devices.ts';
+import { mayDelete } from '../feeds/rights.ts';
 import { count } from '../markup/format.ts';
 import { visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
@@ -27,14 +28,14 @@ const states = {
 
 type End = (row: Device, name: string) => unknown;
 
-/** A list of a user's sessions, each with a button that ends it. */
+/** A list of a user's sessions, each with a button that ends it if the token may. */
 export function deviceList(all: readonly Device[], nowMs: number, end: End): Child {
   const rows = all.map((row) => rowOf(row, nowMs, end));
   return vnode('ul', { class: 'devices', 'aria-label': 'Devices' }, ...rows);
 }
 
 function rowOf(row: Device, nowMs: number, end: End): Child {
-  const { id, kind, device: label, db, agent, lastAccessedAt, createdAt, expiresAt } = row;
+  const { id, kind, device: label, db, application, agent, lastAccessedAt, createdAt, expiresAt } = row;
   const name = kind === 'transition' ? 'Logins from before the package' : (label ?? 'Unnamed device');
   const state = describeState(row);
   const fact = (title: string, value: Child): Child => vnode('div', {}, vnode('dt', {}, title), vnode('dd', {}, value));
@@ -53,7 +54,7 @@ function rowOf(row: Device, nowMs: number, end: End): Child {
         kind === 'impersonation' && vnode('span', { class: 'badge caution' }, 'Impersonation'),
         row.state !== null &&
           vnode('span', { class: 'badge', 'data-hint': states[row.state].hint, tabindex: 0 }, state),
-        db !== 0 && vnode('span', { class: 'badge quiet' }, `Database ${db}`),
+        (db !== 0 || application !== null) && vnode('span', { class: 'badge quiet' }, placeOf(row)),
       ),
       vnode(
         'p',
@@ -69,12 +70,18 @@ function rowOf(row: Device, nowMs: number, end: End): Child {
       fact('Started', when(createdAt)),
       fact('Expires', expiresAt === null ? 'never' : when(expiresAt)),
     ),
-    button('Log out', () => end(row, name), { 'aria-label': `Log out ${visible(name)}${state && ` (${state})`}` }),
+    mayDelete &&
+      button('Log out', () => end(row, name), { 'aria-label': `Log out ${visible(name)}${state && ` (${state})`}` }),
   );
 }
 
+/** Such as `shop:@acme: in database 5`. Only a login record names its application. */
+export function placeOf({ application, db }: Pick<Ending, 'application' | 'db'>): string {
+  return application ? `${visible(application)} in database ${db}` : `database ${db}`;
+}
+
 /** The newest address comes first. The login's is named separately once others have displaced it. */
-function describeAddresses({ address, addresses }: Device): string[] {
+export function describeAddresses({ address, addresses }: Device): string[] {
   const [newest = address, ...earlier] = addresses;
   if (newest === null) return [];
   const isDisplaced = address !== null && address !== newest && !earlier.includes(address);

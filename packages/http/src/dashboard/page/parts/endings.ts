@@ -2,10 +2,11 @@ import type { Ending, History } from '../feeds/devices.ts';
 import { exactTime, time } from '../markup/format.ts';
 import { visible } from '../markup/text.ts';
 import { button, type Child, vnode } from '../markup/vnode.ts';
+import { placeOf } from './devices.ts';
 import { moment } from './exact.ts';
 import { type Row, table } from './table.ts';
 
-const columns = ['Ended', 'Why', 'Device', 'Started', 'Last used'].map((name) => ({ name }));
+const columns = ['Ended', 'Why', 'Device', 'Application', 'Started', 'Last used'].map((name) => ({ name }));
 
 /** A user's ended sessions, and since when that list is complete. */
 export function endings({ items, completeSince, cursor }: History, nowMs: number, showMore: () => unknown): Child {
@@ -22,16 +23,19 @@ export function endings({ items, completeSince, cursor }: History, nowMs: number
 }
 
 function rowOf(ending: Ending, at: number, nowMs: number): Row {
-  const { endedAt, description, device, addresses, db, createdAt, lastAccessedAt } = ending;
+  const { endedAt, description, device, addresses, db, application, createdAt, lastAccessedAt } = ending;
   const when = (given: string | null): Row['cells'][number] =>
     given === null ? { shown: '' } : { shown: time(Date.parse(given), nowMs), hint: exactTime(Date.parse(given)) };
-  const origin = [addresses.join(', '), db ? `Database ${db}` : ''].filter(Boolean).join(' · ');
   return {
     key: `${at}`,
     cells: [
       when(endedAt),
       { shown: visible(description.charAt(0).toUpperCase() + description.slice(1)) },
-      { shown: db === null ? '' : visible(device ?? 'Unnamed device'), below: visible(origin) || undefined },
+      {
+        shown: db === null ? '' : visible(device ?? 'Unnamed device'),
+        below: visible(addresses.join(', ')) || undefined,
+      },
+      { shown: db || application !== null ? placeOf(ending) : '' },
       when(createdAt),
       when(lastAccessedAt),
     ],

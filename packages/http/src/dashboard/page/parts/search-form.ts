@@ -1,4 +1,4 @@
-import { isHelpdesk } from '../feeds/rights.ts';
+import { hasScope, isHelpdesk } from '../feeds/rights.ts';
 import { type Child, vnode } from '../markup/vnode.ts';
 import { type ConditionedPage, go, searchTarget } from '../pages/address.ts';
 
@@ -31,7 +31,8 @@ export function sessionSearch(conditions: URLSearchParams): Child {
     'sessions',
     conditions,
     input('user', conditions, 'wide', 'The exact name or account ID'),
-    vnode('label', { class: 'narrow' }, 'Database', vnode('select', { name: 'db' }, ...options)),
+    // A scope lies in one database.
+    !hasScope && vnode('label', { class: 'narrow' }, 'Database', vnode('select', { name: 'db' }, ...options)),
     vnode('button', { class: 'primary' }, 'Search'),
     !isHelpdesk &&
       vnode(
