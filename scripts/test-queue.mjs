@@ -8,18 +8,19 @@ import mocharc from '../.mocharc.cjs';
 
 /** Their timeouts are a few hundred milliseconds, so they run before the files that start nodes. */
 const network = /^packages\/(client|transport)\//;
-/** They use virtual time or none, so they get the CPU time that the others leave. */
+/** They use virtual time or none, so a delay does not disturb them. */
 const computing =
   /^packages\/(api-json|base|linearizability|monitoring|protocol|raft|replica|sessions|simulation|storage|tables)\//;
+/** They start many processes, which would starve a worker whose nodes all share its one thread. */
+const spawning = /^(e2e|bench|packages\/cli)\/(?!test\/access\/)/;
 /** They run again with a proxy in front of each node. */
 const throughProxy = /^e2e\/test\/access\/(quotas|roles)\.test\.ts$/;
 
 /** As `nice` counts: such a process gets a third of what another one gets, where both want all. */
 export const BACKGROUND_NICENESS = 5;
+const COMPUTING_NICENESS = 2;
 /** More lanes would divide the ports too finely, and wait for the same few long files. */
 const CORES_MAX = 6;
-/** Tests of nodes wait about half of the time. */
-const WAITING_LANES_PER_CORE = 2;
 /** Mocha cannot end a test that blocks its thread. A test may also raise its timeout once it runs. */
 const hungAfterMs = (timeoutMs) => 4 * timeoutMs + 5_000;
 const CRASH_CHARACTERS = 1_000;
@@ -32,14 +33,14 @@ const CRASH_CHARACTERS = 1_000;
  */
 export async function runFiles(root, files, options) {
   const queueOf = (isMember, settings) => ({ files: files.filter(isMember), ...settings });
-  const background = queueOf((file) => computing.test(file), { niceness: BACKGROUND_NICENESS });
-  const foreground = [
-    queueOf((file) => network.test(file)),
-    queueOf((file) => throughProxy.test(file), { route: 'proxy' }),
-    queueOf((file) => !network.test(file) && !computing.test(file)),
-  ];
-  const cores = Math.min(availableParallelism(), CORES_MAX);
-  const lanes = [...Array(cores).fill([background]), ...Array(cores * WAITING_LANES_PER_CORE).fill(foreground)];
+  const first = queueOf((file) => network.test(file));
+  const pure = queueOf((file) => computing.test(file), { niceness: COMPUTING_NICENESS });
+  const processes = queueOf((file) => spawning.test(file), { niceness: BACKGROUND_NICENESS });
+  const inProcess = queueOf((file) => ![network, computing, spawning].some((kind) => kind.test(file)));
+  const proxied = queueOf((file) => throughProxy.test(file), { route: 'proxy' });
+  // Tests of nodes wait about half of the time, so each core has three lanes. A lane empties its queues in this order.
+  const lanesOfCore = [[pure], [first, processes, inProcess], [first, proxied, inProcess, processes]];
+  const lanes = Array(Math.min(availableParallelism(), CORES_MAX)).fill(lanesOfCore).flat();
   const scratch = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
   process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));
 

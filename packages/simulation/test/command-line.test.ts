@@ -50,7 +50,7 @@ describe("the simulator's command-line options", () => {
   });
 
   it('that are wrong end the process with code 2 and the usage, a history that cannot be written before the run', function () {
-    this.timeout(120_000);
+    this.timeout(600_000);
     const main = fileURLToPath(new URL('../src/main.ts', import.meta.url));
     const path = join(tmpdir(), 'no such directory', 'run.jsonl');
     const args = [...process.execArgv, main, '--seed', '1', '--history', path];
@@ -62,7 +62,7 @@ describe("the simulator's command-line options", () => {
   });
 
   it('that an exploration would ignore are refused', function () {
-    this.timeout(120_000);
+    this.timeout(600_000);
     const main = fileURLToPath(new URL('../src/exploration/main.ts', import.meta.url));
     const args = [...process.execArgv, main, '--seed', '5'];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });

@@ -4,7 +4,7 @@ import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { checkUntil } from './run-seeds.ts';
 
 describe('the history of ended sessions in virtual time', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
   let cluster: VirtualCluster;
 
   async function logInAndOut(machine: Machine, device: string): Promise<void> {

@@ -32,7 +32,7 @@ function exploreWith(name: string, options: readonly string[]) {
 }
 
 describe('exploration', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
 
   it('reaches every state of two nodes with a crash, a duplicate and slow writes, the same ones each time', () => {
     const first = explore(small);

@@ -8,7 +8,7 @@ const options = { workload: 'counters', nodes: 3, seconds: 1, faults: ['crash-ma
 
 describe('planted bugs', () => {
   it('are told from a change that breaks nothing', async function () {
-    this.timeout(180_000);
+    this.timeout(600_000);
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
     const patches = some.patches.map(({ file, find }) => ({ file, find, replace: `${find} ` }));
@@ -16,7 +16,7 @@ describe('planted bugs', () => {
   });
 
   it('count only when the same seed holds without them', async function () {
-    this.timeout(180_000);
+    this.timeout(600_000);
     const [some] = plantedBugs;
     assert.ok(some !== undefined);
     const { found, unproven } = await findBug({ ...some, options, setting: some.patches, patches: [] }, 2);

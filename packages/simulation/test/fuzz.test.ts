@@ -9,7 +9,7 @@ const INPUTS = 300;
 const SEED = 5;
 
 describe('readers of stored bytes', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
 
   it('return what was written or a named error, however a file is changed', async () => {
     for (const reader of await fuzzReaders(new Random(SEED, 'good files'))) {

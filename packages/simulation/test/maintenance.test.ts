@@ -14,7 +14,7 @@ import { runCommand } from '../src/maintenance/commands.ts';
 import { checkSeed } from './run-seeds.ts';
 
 describe('maintenance procedures', function () {
-  this.timeout(180_000);
+  this.timeout(600_000);
   let cluster: ScriptedCluster;
   let reports: string[];
   /** The number of the node that commands connect to. */

@@ -4,7 +4,7 @@ import type { Machine } from '../src/cluster/machine.ts';
 import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 
 describe('a follower that is out of memory', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
   let cluster: VirtualCluster;
   let machines: Machine[];
   let follower: Machine;

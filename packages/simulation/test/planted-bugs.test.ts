@@ -30,7 +30,7 @@ describe('planted bugs', () => {
   // The command `npm run prove -- planted-bugs` looks for all of them.
   for (const name of ['vote not persisted', 'ack before fsync']) {
     it(`are found by the simulation: ${name}`, async function () {
-      this.timeout(180_000);
+      this.timeout(600_000);
       const bug = plantedBugs.find((planted) => planted.name === name);
       assert.ok(bug !== undefined);
       const { found } = await findBug({ ...bug, options }, 20);

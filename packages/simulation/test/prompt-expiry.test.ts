@@ -8,7 +8,7 @@ import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis, type RedisServer } from '../src/redis/simulated-socket.ts';
 
 describe('expiry in virtual time', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;

@@ -5,7 +5,7 @@ import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { checkUntil } from './run-seeds.ts';
 
 describe('simulated proxies', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
 
   it('serve the mix through their own crashes and partitions', async () => {
     await checkUntil(

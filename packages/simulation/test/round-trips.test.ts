@@ -9,7 +9,7 @@ const ROUND_TRIP_MS = 20;
 const KEYS = 20;
 
 describe('writes in virtual time, with members 20 ms apart,', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;

@@ -13,7 +13,7 @@ async function summaryOf(args: string, overrides: Partial<Search>): Promise<stri
 }
 
 describe('a search', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
 
   it('begins no seed once its time is up, and names what it has not reached', async () => {
     const summary = await summaryOf('--seeds 1..1000000 --seconds 1', { durationMs: 500 });

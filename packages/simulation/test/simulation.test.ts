@@ -15,7 +15,7 @@ async function traceHashInAnotherProcess(seed: number): Promise<string | undefin
 }
 
 describe('a simulated cluster under all faults', function () {
-  this.timeout(180_000);
+  this.timeout(600_000);
 
   for (const seed of [2, 3])
     it(`keeps every invariant and recovers with default options (seed ${seed})`, () => checkSeed(seed)).timeout(

@@ -4,7 +4,7 @@ import { ProxyMachine } from '../src/proxies/proxy-machine.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 
 describe('an unchanged save under a policy with touch-after', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
   const save = (value: string) => ['SET', 'session', value, 'EX', '10000'];
   let cluster: VirtualCluster;
   const nodes = () => cluster.machines.filter(({ node }) => node !== undefined);

@@ -30,7 +30,7 @@ describe('limited bandwidth', () => {
 });
 
 describe('a simulated cluster with lasting slowness', function () {
-  this.timeout(180_000);
+  this.timeout(600_000);
   const options = { workload: 'counters', nodes: 3, seconds: 1, thresholds: [] } as const;
 
   it('serves quickly again while a node stays slow', () =>

@@ -5,7 +5,7 @@ import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { ClientProcess } from '../src/workload/native-client.ts';
 
 describe('a follower whose batches take longer to reach the leader than some of their writes may wait', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
 
   it('answers a patient write, although every batch has an impatient one and every attempt outlasts the client', async () => {
     const cluster = await VirtualCluster.start();

@@ -5,7 +5,7 @@ import { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 
 describe('streams in virtual time', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;

@@ -38,7 +38,7 @@ class Reader {
 }
 
 describe('client-side caching', function () {
-  this.timeout(120_000);
+  this.timeout(600_000);
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;
