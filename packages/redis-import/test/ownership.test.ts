@@ -195,6 +195,10 @@ describe('import: ownership of keys', () => {
       return request;
     });
     assert.match((await t.run(compacted)).warnings.join(), /history is incomplete/);
+    const policy = { pattern: 'k*', db: 0 };
+    await t.client.execute({ type: 'set-policy', ...policy, stayDeletedMs: 1_000 });
+    await assert.rejects(t.run(compacted), /could undo logouts/);
+    await t.client.execute({ type: 'remove-policy', ...policy });
     await t.target.hset('k', 'b', '2');
     await assert.rejects(t.run(compacted), /k was changed/);
   });

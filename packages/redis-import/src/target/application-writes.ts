@@ -8,12 +8,14 @@ import {
   HOUSEKEEPING_TAG,
   invalid,
   isBefore,
+  KeyPattern,
+  type PolicyKeys,
   RECOVERY_REVISION_GAP,
   RequestError,
   type SessionEvent,
 } from '@holdfast/protocol';
 import { type ClusterClient, currentPosition, ignoring, listSessions, requestOptions } from '../cluster-client.ts';
-import { covers, keyWithin, overlap, type Scope } from '../scope.ts';
+import { covers, keyWithin, overlap, type Scope, scopeOf } from '../scope.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoints.ts';
 import { hasImportedExpiry, isUnmodified, isUnmodifiedCollection, markerOf } from './marker.ts';
 
@@ -104,8 +106,20 @@ export class ApplicationWrites {
       if (!isAmbiguous && keyWithin(scope, event.id) !== undefined) change ??= describe(event);
     });
     if (lost !== 'nothing') change ??= await this.#findModifiedSession(checkpoint);
-    if (lost === 'changes' && change === undefined) this.#warn(HISTORY_LOST);
+    if (lost === 'changes' && change === undefined) {
+      if (await this.#mayHavePolicy()) throw unknownLogouts();
+      this.#warn(HISTORY_LOST);
+    }
     return change;
+  }
+
+  /** A policy declares that keys are sessions. A scoped token cannot list the policies. */
+  async #mayHavePolicy(): Promise<boolean> {
+    const query = { type: 'list-policies' } as const;
+    const policies = await ignoring('FORBIDDEN', this.#client.execute<'list-policies'>(query, requestOptions));
+    const overlaps = ({ pattern, db }: PolicyKeys): boolean =>
+      overlap(scopeOf(db, new KeyPattern(pattern, db).prefix), this.#scope);
+    return policies?.items.some(overlaps) ?? true;
   }
 
   /** Scans the sessions for an application's write, for when the events were compacted. It cannot detect deletions. */
@@ -150,6 +164,13 @@ function alreadyInUse(change: string): Error {
   return invalid(
     `an application already uses these keys in Holdfast: ${change}`,
     'the data in Redis is now out of date; --again imports anyway, and restores keys that were deleted in Holdfast unless they have a policy',
+  );
+}
+
+function unknownLogouts(): Error {
+  return invalid(
+    "the cluster's event history does not reach back to the last import, so this one could undo logouts",
+    'if no application has used these sessions in Holdfast yet, add --again',
   );
 }
 
