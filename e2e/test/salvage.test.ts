@@ -93,6 +93,6 @@ describe('the salvage procedure', function () {
     assert.equal(merged.code, 0, merged.stderr);
     assert.deepEqual(await missing(), loggedOut);
     await until('the merged chain is removed', async () => !existsSync(right));
-    assert.doesNotMatch(plan.stderr, /add --drop-sessions/, 'an intact log has lost no logout');
+    assert.doesNotMatch(plan.stderr, /deletion was lost/, 'an intact log has lost no logout');
   });
 });

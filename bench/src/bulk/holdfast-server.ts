@@ -100,7 +100,8 @@ export class HoldfastServer implements Server {
 
   async restore(directory: string, flags: readonly string[] = []): Promise<void> {
     try {
-      await this.#command('restore', [directory, ...flags]);
+      // This flag keeps the logins, and earlier releases know it too.
+      await this.#command('restore', [directory, '--include-uncertain', ...flags]);
     } catch (error) {
       // The command of version 0.1.0 gives up after a minute, while the node carries on.
       if (!String(error).includes('a restored backup is being taken over')) throw error;

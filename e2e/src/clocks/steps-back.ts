@@ -31,10 +31,7 @@ async function restoreLostSessions(deployment: Deployment, isCorrected: boolean)
   if (isCorrected) await deployment.step(0);
   await restore();
   await deployment.expect(0, 'expired');
-  assert.match(
-    await restore('--resume-ttls'),
-    /logouts may be undone.*tokens that have expired must be created again/s,
-  );
+  assert.match(await restore('--resume-ttls', '--keep-logins'), /tokens that have expired must be created again/);
   await deployment.createToken();
   await deployment.expect(SESSIONS, 'active');
 }

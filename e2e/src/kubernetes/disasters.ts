@@ -52,7 +52,7 @@ export async function sharedVolume(user: Workspace): Promise<string> {
 /** Loses two of three encrypted volumes. */
 export async function lostQuorum(user: Workspace): Promise<string> {
   const step = (index: number) => {
-    const commands = block('Recover from a lost quorum', index);
+    const commands = block('Recover from a lost quorum', index).replace('--end-logins', '--keep-logins');
     const withKeys = commands.replace('recover --data', 'recover --encryption-key-file /etc/holdfast-keys/keys --data');
     return user.run(withKeys, { SURVIVOR: 'holdfast-2' });
   };
@@ -159,6 +159,8 @@ export async function lostSite(user: Workspace, fillers: number): Promise<string
   assert.match(log, /^uploaded \w+\/0001\.manifest$/m);
   assert.deepEqual(await user.podIds(), pods, 'no node restarts');
 
+  await user.holdfast("policy set 'shop:sess:*'");
+  await user.holdfast('quota set --prefix shop: --max-sessions 50000000');
   // The second half reaches the bucket only through a run that the CronJob starts.
   await save(SESSIONS / 2);
   const sinceMs = Date.now();
@@ -196,13 +198,14 @@ export async function lostSite(user: Workspace, fillers: number): Promise<string
   await untilRefused(store);
   assert.equal(await user.run('kubectl get cronjob --output name'), '');
   const CHAIN = /(\w+Z) .*\n$/.exec(await user.run(block('On Kubernetes', 2)))?.[1] ?? '';
-  const restore = block('On Kubernetes', 3).replace(/\d{8}T\d{6}Z/, CHAIN);
+  const restore = block('On Kubernetes', 3)
+    .replace(/\d{8}T\d{6}Z/, CHAIN)
+    .replace('--end-logins', '--keep-logins');
   const [, restoreMemory] = await withinMemoryLimit(user, 'restore', restore);
   assert.equal(Number(await user.holdfast('count')), count);
-  await user.run(block('On Kubernetes', 4));
   const { found } = reader.counts;
   await untilRefused(store);
-  await user.run(block('On Kubernetes', 5));
+  await user.run(block('On Kubernetes', 4));
   await until('the application reads its session again', async () => reader.counts.found > found, 60_000);
   const took = seconds(performance.now() - lostAt);
   await inParallel(SESSIONS, 8, async (index) => assert.equal(await store.get(`shop:${index}`), `readable-${index}`));

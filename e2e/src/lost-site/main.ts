@@ -25,7 +25,7 @@ const addresses = ['127.0.0.1:7400', '127.0.0.1:7401', '127.0.0.1:7402'];
 const rootSecret = randomBytes(32).toString('hex');
 const applications = ['Express on node-redis 6', 'Express on ioredis 6', 'Django'] as const;
 const takeBackup = 'systemctl start holdfast-backup';
-const [listChains, restore, setQuotas, createTokens, resumeBackups] = blocksIn('lost-site.md', 'On hosts', 'sh');
+const [listChains, restore, createTokens, resumeBackups] = blocksIn('lost-site.md', 'On hosts', 'sh');
 const asOperator = 'export HOLDFAST_TOKEN_FILE=/etc/holdfast/token\n';
 
 /** Three nodes and the files of the host that takes the backups, all below one directory. */
@@ -120,13 +120,13 @@ async function prove(directory: string): Promise<void> {
   const serve = [rclone, 'serve', 's3', served, '--addr', '127.0.0.1:9000', '--auth-key', 'ACCESS_KEY,SECRET_KEY'];
   await using server = new Program(serve, { env: { HOME: directory } });
   await server.printed(/Starting s3 server/);
-  // These applications choose their own key prefixes, so the token and the quota cover the whole database.
+  // These applications choose their own key prefixes, so the token covers the whole database.
   const declare = (block = ''): string =>
     block.replace('--prefix shop:', '--db 0').replace('shop-a.token', `${vault}/$&`);
 
   await using lost = await Site.install(join(directory, 'lost'));
   await lost.host.run(`umask 077; holdfast token generate shop-a > ${vault}/shop-a.token`);
-  await lost.host.run(asOperator + declare(createTokens));
+  await lost.host.run(`${asOperator}holdfast quota set --db 0 --max-sessions 50000000\n${declare(createTokens)}`);
   const token = (await readFile(join(vault, 'shop-a.token'), 'utf8')).trim();
   await using _proxy = await ProxyProcess.start(addresses, ['--redis', '127.0.0.1:6379']);
   const crowds = new Map<string, Users>();
@@ -148,15 +148,16 @@ async function prove(directory: string): Promise<void> {
   tell('the new nodes serve');
   const listing = await site.host.run(`${listChains}`);
   const chain = /(\w+Z) .*\n$/.exec(listing)?.[1] ?? assert.fail(listing);
-  const restored = await site.host.run(`${restore}`.replace(/\d{8}T\d{6}Z/, chain));
+  const restored = await site.host.run(`${restore}`.replace(/\d{8}T\d{6}Z/, `${chain} --keep-logins`));
   const commands = `${listChains}${restore}`.trim().split(/[\n;|&]+/);
   assert.ok(commands.length <= 3, `the page needs ${commands.length} commands`);
   print(listing.trimEnd());
   tell(
     `${/^restored\s+(\d+)/m.exec(restored)?.[1]} sessions are downloaded and restored, with ${commands.length} commands`,
   );
-  await site.host.run(asOperator + declare(setQuotas) + declare(createTokens));
-  tell('the quota and the token are created');
+  assert.match(await site.host.run(`${asOperator}holdfast quota list`), /50000000/);
+  await site.host.run(asOperator + declare(createTokens));
+  tell('the token is created');
   await until(
     'all users are served',
     async () => [...crowds.values()].every((users) => users.allServedSince(startMs)),

@@ -55,7 +55,15 @@ export async function proveMerge(size: number): Promise<void> {
   await root.store('existing', 1);
 
   const connection = ['--node', nodes.join(), '--token-file', cluster.last.tokenFile, '--timeout', '1m'];
-  await using merge = new Program([process.execPath, command, 'restore', backup, '--merge', ...connection]);
+  await using merge = new Program([
+    process.execPath,
+    command,
+    'restore',
+    backup,
+    '--merge',
+    '--keep-logins',
+    ...connection,
+  ]);
   const load = new Load(merge, { database0, app, database1 }, Math.ceil(users / 2));
   const disturb = async (): Promise<void> => {
     // The upload of a small backup is over before it is reported.

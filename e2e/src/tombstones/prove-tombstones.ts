@@ -29,7 +29,9 @@ export async function proveTombstones(keys: number): Promise<void> {
   const [oldest, newest] = [join(cluster.directory, 'oldest'), join(cluster.directory, 'newest')];
   const logOut = (count: number) => Promise.all(ids.splice(0, count).map((id) => client.delete(id)));
   const merge = async (backup: string, logouts: number): Promise<void> => {
-    const { restored, skippedDeleted } = JSON.parse(await cluster.run('restore', backup, '--merge', '--json'));
+    const { restored, skippedDeleted } = JSON.parse(
+      await cluster.run('restore', backup, '--merge', '--keep-logins', '--json'),
+    );
     assert.deepEqual({ restored, skippedDeleted }, { restored: 0, skippedDeleted: logouts });
     assert.equal(await client.count({ prefix: 'sess:' }), ids.length);
   };

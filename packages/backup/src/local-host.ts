@@ -9,7 +9,6 @@ import { temporaryDirectory } from './temporary-directory.ts';
 const KEY_BYTES = 32;
 
 export const localHost: RestoreHost = {
-  nowMs: () => Date.now(),
   sleep: (durationMs, signal) => setTimeout(durationMs, undefined, { signal }).catch(() => {}),
   yieldTurn: () => setImmediate(),
   // A restore uploads the backup in chunks, one Raft write each. This size keeps the writes few, without delaying other

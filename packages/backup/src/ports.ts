@@ -43,8 +43,6 @@ export interface ScratchEngine {
 
 /** The clock, disk and randomness that a restore uses. The simulator provides its own. */
 export interface RestoreHost {
-  /** Milliseconds since 1970. */
-  readonly nowMs: () => number;
   /** Resolves after the duration, or earlier if the signal aborts. */
   readonly sleep: (durationMs: number, signal?: AbortSignal) => Promise<void>;
   readonly yieldTurn: () => Promise<void>;

@@ -1,6 +1,7 @@
 /** Reconstructs the state at a restore point, as chunks to upload. */
 import { corrupt, type RequestError } from '@holdfast/protocol';
 import {
+  type ClusterSettings,
   checkedRestoreChunks,
   type DroppedSession,
   type LoggedWrite,
@@ -11,6 +12,7 @@ import {
   type StateInfo,
   salvageCheckpoint,
   salvageSnapshot,
+  settingsOf,
   snapshotInfo,
   writesOf,
 } from '@holdfast/sessions';
@@ -37,6 +39,7 @@ export interface StateAtPoint
   extends Pick<StateInfo, 'revision' | 'logTimeMs' | 'wallOffsetMs' | 'sessions' | 'sizeBytes'> {
   /** Log entries up to this index are fully included. */
   readonly index: number;
+  readonly settings: ClusterSettings;
   /**
    * Yields the sessions in chunks. Some checks run after the last chunk, so commit the restore only once the iteration
    * has ended.
@@ -65,7 +68,8 @@ export async function stateAt(
   const { machine, close } = replay;
   try {
     const problems = problemsOf(replay);
-    const info = { ...machine.info, index: machine.appliedIndex - (Number.isFinite(point.revisionMax) ? 1 : 0) };
+    const index = machine.appliedIndex - (Number.isFinite(point.revisionMax) ? 1 : 0);
+    const info = { ...machine.info, index, settings: settingsOf(machine) };
     if (salvage) {
       await machine.flush();
       const checkpoint = readCheckpoint(replay.engine, checksum);
@@ -85,8 +89,8 @@ async function stateOfFull({ backup, host }: ReplaySource, full: BackupPart, sal
   const read = () => backup.read(full);
   const close = () => Promise.resolve();
   const { revision, index, logTimeMs, sessions } = full;
-  const { sizeBytes, wallOffsetMs } = await snapshotInfo(read(), checksum);
-  const info = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes };
+  const { sizeBytes, wallOffsetMs, settings } = await snapshotInfo(read(), checksum);
+  const info = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes, settings };
   if (salvage)
     return salvaged(host, info, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
   async function* chunks(skipsPlain?: boolean): AsyncGenerator<RestoreChunk> {

@@ -4,12 +4,20 @@ import {
   type Command,
   encodeBatch,
   encodeCommandBody,
+  MACHINE_VERSION_MAX,
   type NodeStatus,
   operationCodes,
   RequestError,
   type RequestOf,
 } from '@holdfast/protocol';
-import { type LogEntry, logRangeChunks, SessionMachine, type SessionMachineOptions } from '@holdfast/sessions';
+import {
+  type ClusterSettings,
+  type LogEntry,
+  logRangeChunks,
+  SessionMachine,
+  type SessionMachineOptions,
+  settingsOf,
+} from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
 import type { BackupClient } from '../src/ports.ts';
 
@@ -46,6 +54,39 @@ export class FakeCluster {
   static async start(options: Partial<SessionMachineOptions> = {}): Promise<FakeCluster> {
     const engine = await openEngine({ backend: 'memory', directory: '' });
     return new FakeCluster(await SessionMachine.open(engine, { hashBytes: checksum, ...options }));
+  }
+
+  static async startAt(version: number): Promise<FakeCluster> {
+    const cluster = await FakeCluster.start();
+    const member = { name: 'n1', address: 'a' };
+    cluster.apply(1, { type: 'allocate-member', peerId: 'p', nonce: 'n', ...member });
+    cluster.apply(1, { type: 'update-member', nodeId: 1, ...member, machineVersion: MACHINE_VERSION_MAX });
+    cluster.apply(1, { type: 'set-version', version });
+    return cluster;
+  }
+
+  get settings(): ClusterSettings {
+    return settingsOf(this.machine);
+  }
+
+  /** Responds to a request of a restore. @param revisionJump is added to the cluster's revision, as recoveries do */
+  async serveRestore(request: { readonly type: string }, nowMs: number, revisionJump = 0): Promise<unknown> {
+    const { restores, revision, info, policies, quotas } = this.machine;
+    if (request.type === 'status')
+      return { clusterId: this.clusterId, nodes: [{ ...leader, sessions: info.sessions }] };
+    if (request.type === 'time') return { logTimeMs: nowMs, wallOffsetMs: 0 };
+    if (request.type === 'watch') return { next: { revision: revision + 1 + revisionJump, order: 0 } };
+    if (request.type === 'stats') return { totalSessions: info.sessions };
+    if (request.type === 'list-policies') return { items: policies.list(nowMs) };
+    if (request.type === 'list-quotas') return { items: quotas.list() };
+    if (request.type === 'restore-status') {
+      const { restoreId, backup, withSalvage, backupTimeMs } = request as RequestOf<'restore-status'>;
+      return restores.outcome(restoreId, backup, withSalvage, backupTimeMs);
+    }
+    const [reply] = this.apply(nowMs, request as Command);
+    await restores.finish(() => false);
+    if (reply?.ok === false) throw new RequestError(reply.failure);
+    return reply?.answer;
   }
 
   get client(): BackupClient {

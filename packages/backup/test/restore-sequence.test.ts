@@ -1,13 +1,7 @@
 /** The order of a restore's steps, against a real state machine with an injected clock. */
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import {
-  type Command,
-  MACHINE_VERSION_MAX,
-  RECOVERY_REVISION_GAP,
-  RequestError,
-  type RestoreStatusQuery,
-} from '@holdfast/protocol';
+import { type Command, MACHINE_VERSION_MAX, RECOVERY_REVISION_GAP, RequestError } from '@holdfast/protocol';
 import { SERVED_VERSION } from '@holdfast/sessions';
 import type { BackupDirectory } from '@holdfast/storage';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
@@ -55,36 +49,14 @@ describe('the steps of a restore', () => {
 
   /** A cluster that has lost the sessions of the backup. */
   async function startAt(version: number): Promise<void> {
-    target = await FakeCluster.start();
-    target.apply(1, { type: 'allocate-member', peerId: 'p', nonce: 'n', name: 'n1', address: 'a' });
-    target.apply(1, {
-      type: 'update-member',
-      nodeId: 1,
-      name: 'n1',
-      address: 'a',
-      machineVersion: MACHINE_VERSION_MAX,
-    });
-    target.apply(1, { type: 'set-version', version });
+    target = await FakeCluster.startAt(version);
     for (let i = 0; i < 5; i++) target.store(1, 'kept');
   }
 
   async function execute(request: { readonly type: string }): Promise<unknown> {
-    const { restores } = target.machine;
-    if (request.type === 'status') return { clusterId };
-    if (request.type === 'time') return { logTimeMs: nowMs, wallOffsetMs: 0 };
-    if (request.type === 'watch') return { next: { revision: target.machine.revision + revisionJump, order: 0 } };
-    if (request.type === 'stats') return {};
-    if (request.type === 'history') return { history: { items: [] } };
-    if (request.type === 'cleanup') return { removed: 0, isDone: true };
-    if (request.type === 'restore-status') {
-      const { restoreId, backup, withSalvage, backupTimeMs } = request as RestoreStatusQuery;
-      return restores.outcome(restoreId, backup, withSalvage, backupTimeMs);
-    }
     if (request.type === refused) throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is full' });
-    const [reply] = target.apply(nowMs, request as Command);
-    await restores.finish(() => false);
-    if (reply?.ok === false) throw new RequestError(reply.failure);
-    return reply?.answer;
+    target.clusterId = clusterId;
+    return target.serveRestore(request, nowMs, revisionJump);
   }
 
   /** Time passes only in `pass` during the replay, and in every sleep after it. */
@@ -112,7 +84,7 @@ describe('the steps of a restore', () => {
       return localHost.openScratchEngine();
     };
     isReplaying = false;
-    const host = { ...localHost, nowMs: () => nowMs, sleep, openScratchEngine };
+    const host = { ...localHost, sleep, openScratchEngine };
     const client = { execute } as BackupClient;
     const warn = (text: string) => void warnings.push(text);
     await runRestore({ client, backup, host }, linksOf(backup, directory), { mode: 'merge', warn, ...options });
@@ -152,7 +124,7 @@ describe('the steps of a restore', () => {
     const options = { resumeTtls: true, onRegistered: logOut };
     assert.deepEqual(await merge(() => {}, options), ['b', 'd', 'kept']);
     assert.equal(target.machine.get('b')?.expiresAt, 106_000);
-    assert.match(warnings.join(), /logouts may be undone.*tokens that have expired must be created again/);
+    assert.match(warnings.join(), /may return, because a wrong clock.*tokens that have expired must be created again/);
   });
 
   const mergeWith = (options: RestoreOptions = {}) => merge(() => {}, options);
@@ -173,12 +145,12 @@ describe('the steps of a restore', () => {
   });
 
   it('warns before it restores a backup from before a recovery', async () => {
-    await startAt(8);
+    await startAt(MACHINE_VERSION_MAX);
     await mergeWith();
-    assert.doesNotMatch(warnings.join(), /logouts/);
+    assert.doesNotMatch(warnings.join(), /may return/);
     revisionJump = RECOVERY_REVISION_GAP;
     const warnOfLogouts = (warning: string) => assert.fail(warning);
-    await assert.rejects(mergeWith({ warnOfLogouts }), /recovered since this backup.*--drop-sessions/);
+    await assert.rejects(mergeWith({ warnOfLogouts }), /may return, because the cluster was recovered/);
   });
 
   it('warns if includeDeleted merges a backup that is in doubt', async () => {
@@ -245,11 +217,11 @@ describe('the steps of a restore', () => {
     ['other', 5, 5_000, false],
   ] as const) {
     it(`${isMerged ? 'merges' : 'declines'} a backup of cluster ${source} from ${isMerged ? 'after' : 'before'} a cutoff`, async () => {
-      await startAt(8);
+      await startAt(MACHINE_VERSION_MAX);
       clusterId = source;
       target.apply(nowMs, { type: 'drop-tombstones', revision, timeMs });
       assert.equal((await merge(() => {})).includes('a'), isMerged);
-      assert.equal(/has dropped its tombstones/.test(warnings.join()), isMerged && source === 'other');
+      assert.equal(/may return/.test(warnings.join()), isMerged && source === 'other');
     });
   }
 
@@ -261,7 +233,7 @@ describe('the steps of a restore', () => {
       if (target.machine.get('a') === undefined) warnings.push(text);
     });
     await restoreBackup({ execute } as BackupClient, directory, { mode: 'merge' }).finally(() => emit.mock.restore());
-    assert.match(warnings.join(), /has dropped its tombstones/);
+    assert.match(warnings.join(), /may return, because the backup is from another cluster/);
   });
 
   it('keeps that logout if the cluster switches its version during the replay', async () => {

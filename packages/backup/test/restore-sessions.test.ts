@@ -30,7 +30,7 @@ describe('uploading a restore', () => {
     }
     const client = { execute } as unknown as BackupClient;
     const registration = new Registration(client, localHost, { mode: 'merge', deletedAfter: null });
-    const plan = { mayBlock, onBlocking: () => calls.push(`warned at ${staged.length}`) };
+    const plan = { mayBlock, onBlocking: () => calls.push(`warned at ${staged.length}`), beforeCommit: async () => {} };
     calls.push('restore-begin');
     return restoreSessions({ client, host: localHost, registration }, chunks(), plan, noProgress);
   }

@@ -66,7 +66,8 @@ describe('a data directory that release 0.2.0 poisoned', function () {
       await stopAll();
 
       const options = { dataDirectory, ...keys, log: () => {}, dropSessions: false, confirm: async () => true };
-      const { losses } = (await recoverNode({ ...options, salvage: true, until: until ?? undefined })).survivor;
+      const { losses } = (await recoverNode({ ...options, keepLogins: true, salvage: true, until: until ?? undefined }))
+        .survivor;
       assert.deepEqual([losses.sessions.map(({ id }) => id).sort(), losses.unidentifiedSessions], [victims, 0]);
       const node = await start('salvaged', keys);
       await checkUnrelated(node);

@@ -22,7 +22,7 @@ export interface InputStream {
   /** Reads to the end of the input. Returns undefined if it exceeds `sizeBytesMax`. */
   readAll(sizeBytesMax: number): Promise<Uint8Array | undefined>;
   /** The answer to a prompt; empty at the end of the input. */
-  readLine(): Promise<string>;
+  readLine(signal?: AbortSignal): Promise<string>;
 }
 
 export interface ConnectOptions {

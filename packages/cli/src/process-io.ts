@@ -85,8 +85,8 @@ function stdin(): InputStream {
     get isTTY() {
       return process.stdin.isTTY === true;
     },
-    readLine: async () => {
-      const lines = createInterface({ input: process.stdin });
+    readLine: async (signal) => {
+      const lines = createInterface({ input: process.stdin, signal });
       const first = await lines[Symbol.asyncIterator]().next();
       lines.close();
       return first.done ? '' : first.value;

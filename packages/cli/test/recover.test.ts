@@ -41,8 +41,9 @@ describe('a cluster that loses its quorum', function () {
     nodes.delete(name);
   }
 
-  function holdfast(args: readonly string[], typedLine = '') {
-    const io = Object.assign(new FakeIo(), { typedLine, connect: connectClient });
+  function holdfast(args: readonly string[], ...typedLines: string[]) {
+    const io = Object.assign(new FakeIo(), { connect: connectClient });
+    Object.defineProperty(io, 'typedLine', { get: () => typedLines.shift() ?? '' });
     return io.run([...args, '--encryption-key-file', at('keys')]);
   }
 
@@ -58,6 +59,10 @@ describe('a cluster that loses its quorum', function () {
     await start('n2', address);
     client = new Client({ nodes: [address], timeoutMs: 30_000 });
     await client.store('a', 1);
+    await client.store('ann', 1, { user: 'ann' });
+    await client.execute({ type: 'set-policy', pattern: 'cart:*', db: 0, stayDeletedMs: 60_000 });
+    await client.store('cart:1', 1);
+    await client.store(`sess:${'a'.repeat(32)}`, 1);
     const verifier = { storedKey: new Uint8Array(32), serverKey: new Uint8Array(32) };
     const token = { name: 'web', role: 'app', prefix: null, db: null, validMs: null, ...verifier } as const;
     await client.execute({ type: 'create-token', ...token });
@@ -90,8 +95,9 @@ describe('a cluster that loses its quorum', function () {
     const files = await readdir(at('n1'));
     const { stdout, stderr, exitCode } = await holdfast(['recover', '--data', at('n1')], 'y');
     assert.equal(exitCode, 2);
-    assert.match(stdout, /retires\s+n2 .*sessions\s+1, kept/s);
+    assert.match(stdout, /retires\s+n2 .*sessions\s+4, kept.*logins\s+2, to be decided/s);
     assert.match(stderr, /deletion was lost become valid again.*revocations.*Fence.*not confirmed/s);
+    await refuses(['recover', '--data', at('n1'), '--yes', '--json'], 2, /2 logins.*--end-logins.*--keep-logins/);
     const dry = await holdfast(['recover', '--data', at('n1'), '--dry-run', '--json']);
     assert.equal(JSON.parse(dry.stdout).recovered, false);
     assert.match((await new FakeIo().run(['recover', '--yes', '--data', at('n1')])).stderr, /--encryption-key-file/);
@@ -102,21 +108,28 @@ describe('a cluster that loses its quorum', function () {
     const dry = ['recover', '--data', at('n1'), '--dry-run'];
     await refuses([...dry, '--until', '1.5'], 2, /--until 1.5 is not valid/);
     await refuses([...dry, '--until', '1'], 2, /too early/);
-    assert.match((await holdfast([...dry, '--salvage'])).stdout, /sessions\s+1, kept.*dropped\s+nothing/s);
+    assert.match((await holdfast([...dry, '--salvage'])).stdout, /sessions\s+4, kept.*dropped\s+nothing/s);
     assert.deepEqual(JSON.parse((await holdfast([...dry, '--salvage', '--json'])).stdout).dropped.sessions, []);
   });
 
   it('backs up the stopped node, for a restore into another cluster', async () => {
     assert.equal((await holdfast(['backup', 'create', at('export'), '--data', at('n1')])).exitCode, 0);
     await refuses(['backup', 'create', at('export'), '--data', at('n1')], 2, /already contains a backup/);
-    const { stdout, stderr } = await holdfast(['restore', at('export'), '--node', await start('other')]);
-    assert.match(stdout, /restored\s+1/);
+    const restore = ['restore', at('export'), '--merge', '--node', await start('other')];
+    await refuses([...restore, '--json'], 2, /2 logins.*another cluster.*--end-logins.*--keep-logins/);
+    const { stdout, stderr } = await holdfast(restore, 'end');
+    assert.match(stdout, /restored\s+2/);
+    assert.match(stderr, /Type "end".*restored policy "cart:\*".*they are logins: 2.*no user or policy: 1/s);
+    assert.match((await holdfast([...restore, '--keep-logins'])).stdout, /restored\s+2/);
     assert.match(stderr, /restart that cluster's applications/);
   });
 
   it('serves its running clients again, with new revisions', async () => {
-    assert.equal((await holdfast(['recover', '--data', at('n1')], 'recover')).exitCode, 0);
+    const { exitCode, stderr } = await holdfast(['recover', '--data', at('n1')], 'recover', 'end');
+    assert.equal(exitCode, 0, stderr);
+    assert.match(stderr, /no user or policy: 1/);
     await start('n1');
+    assert.deepEqual([await client.get('ann'), await client.get('cart:1')], [undefined, undefined]);
     assert.equal((await client.get('a'))?.data, 1);
     assert.ok((await client.store('b', 2)).revision > 2 ** 40);
     assert.match(JSON.stringify(await client.execute({ type: 'list-tokens' })), /"name":"web"/);

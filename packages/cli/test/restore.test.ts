@@ -12,6 +12,9 @@ import { REVISION_OF_OTHER_CLUSTER } from '../../sessions/src/index.ts';
 import { ProgressBar } from '../src/backup/progress-bar.ts';
 import { FakeIo } from './fake-io.ts';
 
+/** The fields of the responses to `status`, `time` and `list-policies`. */
+const facts = { nodes: [], logTimeMs: 3_000, wallOffsetMs: 0, items: [] };
+
 describe('restoring a backup', () => {
   const directory = useTemporaryDirectory();
 
@@ -34,12 +37,14 @@ describe('restoring a backup', () => {
     const io = new FakeIo();
     const outcome = { state: 'done', restored: 1, skipped, skippedDeleted, revision };
     const responses: Record<string, unknown> = {
-      status: { clusterId },
+      status: { clusterId, ...facts },
+      time: { logTimeMs: 8 * 86_400_000, wallOffsetMs: 0 },
+      watch: { next: { revision: 9, order: 0 } },
       stats: { totalSessions: 0 },
       'restore-status': outcome,
       'restore-copy': { isDone: true },
     };
-    io.respond = ({ type }) => responses[type] ?? {};
+    io.respond = ({ type }) => responses[type] ?? facts;
     const { exitCode, stderr } = await io.run(['restore', directory, mode, '--yes']);
     assert.equal(exitCode, 0, stderr);
     return stderr;
@@ -49,7 +54,7 @@ describe('restoring a backup', () => {
     const io = new FakeIo();
     io.respond = () => ({
       clusterId: 'c',
-      nodes: [],
+      ...facts,
       state: 'done',
       restored: 0,
       skipped: 0,
@@ -83,19 +88,19 @@ describe('restoring a backup', () => {
       const io = new FakeIo();
       io.respond = ({ type }) => {
         if (type === during) io.stop(signal);
-        return { clusterId: 'c', nodes: [], state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9 };
+        return { clusterId: 'c', ...facts, state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9 };
       };
       const result = await io.run(['restore', directory, '--merge']);
       assert.deepEqual([result.exitCode, io.requests.slice(-2).map(({ request }) => request.type)], [exitCode, last]);
     });
   }
 
-  it('warns of logouts that it undoes', async () => {
+  it('warns of deletions that it may undo', async () => {
     assert.match(
       await restored(0, 0, '--merge', { clusterId: 'new' }),
-      /^warning: .*logouts and deletions after 1970\S+ are undone$/m,
+      /^warning: keys that were deleted after 1970\S+ may return, because the backup is from another cluster$/m,
     );
-    assert.match(await restored(0, 0, '--merge'), /^warning: sessions without an expiry are restored/m);
+    assert.match(await restored(0, 0, '--merge'), /^warning: .* remembers deletions for only 7d$/m);
     assert.doesNotMatch(await restored(0, 0, '--include-deleted'), /warning/);
   });
 
@@ -115,14 +120,14 @@ describe('restoring a backup', () => {
       const io = new FakeIo();
       const outcome = { state: 'done', restored: 2, skipped: 0, skippedDeleted: 0, revision: 9 };
       const status = (request: object) => ({ ...outcome, isInDoubt: 'backup' in request });
-      io.respond = (request) => (request.type === 'restore-status' ? status(request) : { clusterId: 'c', nodes: [] });
+      io.respond = (request) => (request.type === 'restore-status' ? status(request) : { clusterId: 'c', ...facts });
       const result = await io.run(['restore', directory, '--merge', ...flags]);
       return { ...result, last: io.requests.at(-1)?.request.type };
     };
     const [declined, overridden, json] = [await run(), await run('--include-uncertain'), await run('--json')];
     assert.deepEqual([declined.exitCode, declined.last, overridden.exitCode], [10, 'restore-drop', 0]);
     assert.match(declined.stderr, /nothing was restored: .*--include-uncertain/);
-    assert.match(overridden.stderr, /^warning: the cluster has lost .*logouts may be undone/m);
+    assert.match(overridden.stderr, /^warning: the cluster has lost .*old values may return/m);
     assert.deepEqual([json.exitCode, JSON.parse(json.stdout).skippedUncertain], [10, 2]);
   });
 
@@ -153,7 +158,7 @@ describe('restoring a backup', () => {
     const io = new FakeIo();
     io.respond = () => ({
       clusterId: 'new',
-      nodes: [],
+      ...facts,
       state: 'done',
       restored: 0,
       skipped: 2,
@@ -174,7 +179,7 @@ describe('restoring a backup', () => {
       if (request.type === 'restore-chunk') onUpload();
       return {
         clusterId: 'new',
-        nodes: [],
+        ...facts,
         ...outcome,
         ...(('backup' in request || request.type === 'status') && status),
       };
@@ -183,13 +188,11 @@ describe('restoring a backup', () => {
   }
 
   for (const [cause, flags, status, warning] of [
-    ['a cutoff', ['--merge'], { cutoffMs: 500 }, /its earlier logouts may be undone/],
     ['a backup in doubt', ['--replace', '--yes'], { isInDoubt: true }, /has lost the record/],
-    ["another cluster's backup", ['--merge'], {}, /logouts and deletions after/],
-    ['an old backup', ['--merge'], { clusterId: 'c' }, /even if they were deleted/],
-    ['resumed TTLs', ['--merge', '--resume-ttls'], {}, /later logouts may be undone/],
+    ["another cluster's backup", ['--merge'], {}, /from another cluster/],
+    ['resumed TTLs', ['--merge', '--resume-ttls'], { clusterId: 'c' }, /a wrong clock/],
   ] as const) {
-    it(`warns with --json, before the upload, that ${cause} may undo logouts`, async () => {
+    it(`warns with --json, before the upload, that ${cause} may undo deletions`, async () => {
       let beforehand: string | undefined;
       const io: FakeIo = clusterWith(status, () => {
         beforehand ??= io.errors;
@@ -202,24 +205,24 @@ describe('restoring a backup', () => {
   }
 
   it('ends the one line of those warnings before the result, since a terminal or log may merge the streams', async () => {
-    const io = clusterWith({ cutoffMs: 500 }, () => {});
+    const io = clusterWith({}, () => {});
     Object.defineProperty(io, 'stdout', { value: io.stderr });
     const { stderr } = await io.run(['restore', directory, '--merge', '--json', '--timeout=4s', '--timeout=5s']);
     const [{ warnings }, result, ...rest] = stderr
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line));
-    assert.deepEqual([warnings.length, result.restored, rest], [3, 2, []]);
+    assert.deepEqual([warnings.length, result.restored, rest], [2, 2, []]);
   });
 
   it('prints one line of JSON to stderr if it fails after such warnings', async () => {
-    const io = clusterWith({ cutoffMs: 500 }, () => {
+    const io = clusterWith({}, () => {
       throw new RequestError({ code: 'NO_SPACE', problem: 'the disk is full' });
     });
     const { stderr } = await io.run(['restore', directory, '--merge', '--json']);
     assert.match(stderr, /^.+\n$/);
     const { warnings, error } = JSON.parse(stderr);
-    assert.deepEqual([warnings?.length, error.code], [2, 'NO_SPACE']);
+    assert.deepEqual([warnings?.length, error.code], [1, 'NO_SPACE']);
   });
 
   it('lets only a small merge block, judged by the uncompressed size', async () => {

@@ -19,7 +19,7 @@ export {
 } from './peer-codec.ts';
 export { type DowngradeOutcome, downgrade } from './recovery/downgrade.ts';
 export type { Losses } from './recovery/losses.ts';
-export { planRecovery, type RecoveryPlan, recover } from './recovery/recover.ts';
+export { planRecovery, type RecoveryPlan, recover, undecidedLogins } from './recovery/recover.ts';
 export { salvageSurvivor } from './recovery/salvage.ts';
 export { openSurvivor, type Survivor } from './recovery/survivor.ts';
 export { Replica } from './replica.ts';

@@ -58,7 +58,11 @@ describe('recovery from one survivor', function () {
 
   async function runRecovery(disk: MemoryDisk, dropSessions = false, opener = openSurvivor): Promise<void> {
     const survivor = await open(disk, path, opener);
-    await recover(survivor.ports, survivor, planRecovery(survivor, { wallMs, dropSessions }));
+    await recover(
+      survivor.ports,
+      survivor,
+      await planRecovery(survivor, { wallMs, dropSessions, loginChoice: 'keep' }),
+    );
   }
 
   async function assertRecovered(disk: MemoryDisk): Promise<void> {
@@ -128,14 +132,14 @@ describe('recovery from one survivor', function () {
   it('remembers the retired members through a repeated recovery, until it retires others', async () => {
     const disk = new MemoryDisk();
     disk.restore(original);
-    const { retired } = planRecovery(await open(disk), { wallMs, dropSessions: false });
+    const { retired } = await planRecovery(await open(disk), { wallMs, dropSessions: false });
     for (const [count, expected] of [
       [2, [2, 3]],
       [0, [2, 3]],
       [1, [2]],
     ] as const) {
       const survivor = await open(disk);
-      const plan = planRecovery(survivor, { wallMs, dropSessions: false });
+      const plan = await planRecovery(survivor, { wallMs, dropSessions: false, loginChoice: 'keep' });
       await recover(survivor.ports, survivor, { ...plan, retired: retired.slice(0, count) });
       const { record, machine } = await open(disk);
       assert.deepEqual(
@@ -150,14 +154,14 @@ describe('recovery from one survivor', function () {
   it('refuses a node that is no member, and leaves no files after a failure', async () => {
     const disk = new MemoryDisk();
     disk.restore(original);
-    const [survivor, options] = [await open(disk), { wallMs, dropSessions: false }];
-    assert.throws(
-      () => planRecovery({ ...survivor, record: { ...survivor.record, nodeId: 9 } }, options),
+    const [survivor, options] = [await open(disk), { wallMs, dropSessions: false, loginChoice: 'keep' } as const];
+    await assert.rejects(
+      planRecovery({ ...survivor, record: { ...survivor.record, nodeId: 9 } }, options),
       /not a member/,
     );
     const files = await survivor.ports.disk.list(path);
     await assert.rejects(
-      recover(survivor.ports, { ...survivor, close: () => assert.fail() }, planRecovery(survivor, options)),
+      recover(survivor.ports, { ...survivor, close: () => assert.fail() }, await planRecovery(survivor, options)),
     );
     assert.deepEqual(await survivor.ports.disk.list(path), files);
   });

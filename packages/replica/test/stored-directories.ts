@@ -5,7 +5,7 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import type { LogEntry, SessionMachine } from '@holdfast/sessions';
+import type { LogEntry, LoginChoice, SessionMachine } from '@holdfast/sessions';
 import {
   checksum,
   type EnginePair,
@@ -122,8 +122,10 @@ export async function recovered(
   survivor: Survivor,
   check: (machine: SessionMachine) => unknown,
   dropSessions = false,
+  loginChoice: LoginChoice | undefined = dropSessions ? undefined : 'keep',
 ) {
-  await recover(ports, survivor, planRecovery(survivor, { wallMs: Date.UTC(2030, 0, 1), dropSessions }));
+  const plan = await planRecovery(survivor, { wallMs: Date.UTC(2030, 0, 1), dropSessions, loginChoice });
+  await recover(ports, survivor, plan);
   await settleRecovery(ports.disk, ports.directory.path);
   const current = (await readNodeRecord(ports.disk, ports.directory.path)) ?? assert.fail();
   const { machine, engine, log } = await openStorage(ports, current);

@@ -13,7 +13,13 @@ describe('a simulated cluster that loses its quorum', () => {
       seconds: 6,
       faults: ['lost-quorum', 'isolation', 'delay', 'crash'],
     } as const;
-    await checkUntil(options, { losslessRecoveries: 1, lossyRecoveries: 1, salvages: 1, salvagesOfBrokenLogs: 1 });
+    await checkUntil(options, {
+      losslessRecoveries: 1,
+      lossyRecoveries: 1,
+      salvages: 1,
+      salvagesOfBrokenLogs: 1,
+      loginsEndedInRecoveries: 1,
+    });
   });
 
   it('continues from its last entry if the clock of the survivor is behind, and may neither lose nor gain that time', async () => {

@@ -116,7 +116,14 @@ describe('a simulated cluster under all faults', function () {
   });
 
   it('restores backups while sessions change', async () => {
-    const ofRestores = { replacingRestores: 2, mergingRestores: 1, emptyRestores: 1, chainRestores: 1 };
+    const ofRestores = {
+      replacingRestores: 2,
+      mergingRestores: 1,
+      emptyRestores: 1,
+      chainRestores: 1,
+      loginQuestions: 1,
+      loginsEndedInRestores: 1,
+    };
     await checkUntil(
       { workload: 'restores', nodes: 1, seconds: 10, faults: ['kill'] },
       { ...ofRestores, incrementalBackups: 1, restoredSessions: 20, logoutsOfMissingSessions: 1, restoredPops: 1 },

@@ -6,6 +6,7 @@ import { type Command, Option } from 'commander';
 import { newCommand } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
+import { askAboutLogins, endLoginsOption, printSessionLikeKeys } from '../login-choice.ts';
 import { Output, text } from '../output.ts';
 import { integerOption, pathOption, usageError } from '../parse.ts';
 import { printLosses } from '../recovery-losses.ts';
@@ -13,6 +14,8 @@ import { type KeyFileFlags, stoppedNodeOptions } from '../stopped-node-options.t
 
 interface RecoverOptions extends KeyFileFlags {
   readonly data: string;
+  readonly endLogins?: true;
+  readonly keepLogins?: true;
   readonly dropSessions?: true;
   readonly until?: number;
   readonly salvage?: true;
@@ -31,7 +34,11 @@ export function recoverCommand(io: Io): Command {
     )
     .requiredOption('--data <dir>', "the survivor's data directory", pathOption('--data'))
     .option('--encryption-key-file <file>', "the node's encryption key file", pathOption('--encryption-key-file'))
-    .option('--drop-sessions', 'delete all sessions and Redis keys, so that no logout is undone')
+    .addOption(endLoginsOption("delete this node's logins, so that no logout is undone, and keep its other keys"))
+    .option('--keep-logins', "keep this node's logins, even those whose logout did not reach it")
+    .addOption(
+      new Option('--drop-sessions', 'delete all sessions and Redis keys').conflicts(['endLogins', 'keepLogins']),
+    )
     .option(
       '--until <index>',
       'drop this log entry and all later ones',
@@ -39,7 +46,7 @@ export function recoverCommand(io: Io): Command {
     )
     .option('--salvage', 'drop damaged data, and the log from the first entry that cannot be applied')
     .addOption(new Option('--dry-run', 'only print the plan').conflicts('yes'))
-    .option('--yes', 'confirm that the other members are fenced, and that logouts may be undone')
+    .option('--yes', 'confirm that the other members are fenced, and that writes may be lost')
     .option('--json', 'print the result as JSON')
     .action((options: RecoverOptions) => recover(io, options));
 }
@@ -48,20 +55,26 @@ async function recover(io: Io, options: RecoverOptions): Promise<void> {
   const { recoverNode } = await import('@holdfast/node/offline');
   const output = new Output(io, options.json === true);
   if (!output.json) output.hint(`Reading ${printable(options.data)} …`);
-  const { survivor, plan, isRecovered } = await recoverNode({
+  // Ending the logins changes the survivor's state, so its report is taken first.
+  let report!: Report;
+  const { plan, isRecovered } = await recoverNode({
     ...stoppedNodeOptions(io, options.data, options),
+    endLogins: options.endLogins,
+    keepLogins: options.keepLogins,
     dropSessions: options.dropSessions === true,
     until: options.until,
     salvage: options.salvage === true,
     dryRun: options.dryRun === true,
     confirm: async (survivor, plan) => {
-      if (!output.json) printPlan(output, reportOf(survivor, plan, options), options);
+      report = reportOf(survivor, plan, options);
+      if (!output.json) printPlan(output, report, options);
       if (options.dryRun) return false;
       if (!options.yes) await askForConfirmation(io, options);
       return true;
     },
+    chooseLogins: (problem) => askAboutLogins(io, output, problem),
   });
-  const report = reportOf(survivor, plan, options);
+  report = { ...report, loginChoice: plan.loginChoice ?? null };
   if (output.json) output.document({ recovered: isRecovered, ...report });
   else if (isRecovered) printNextSteps(output, report);
 }
@@ -78,6 +91,9 @@ function reportOf({ record, machine, commitIndex, losses }: Survivor, plan: Reco
     lastRevision: machine.revision,
     uncommittedEntries: Math.max(0, machine.appliedIndex - commitIndex),
     sessions: machine.info.sessions,
+    logins: plan.logins,
+    sessionLikeKeys: plan.sessionLikeKeys,
+    loginChoice: plan.loginChoice ?? null,
     dropSessions: plan.dropSessions,
     dropped: losses,
     epoch: plan.epoch,
@@ -94,7 +110,8 @@ function printPlan(output: Output, report: Report, { until, salvage }: RecoverOp
     ['retires', text(report.retired.map(describe).join(', ') || 'none: this node is already the only member')],
     ['last entry', text(`term ${report.lastTerm}, index ${report.lastIndex}, at ${report.lastTime}`)],
     ['uncommitted', text(`${report.uncommittedEntries} log entries, applied as they may have been acknowledged`)],
-    ['sessions', text(`${report.sessions}, ${report.dropSessions ? 'ALL TO BE DELETED' : 'kept'}`)],
+    ['sessions', text(`${report.sessions}, ${sessionsFate(report)}`)],
+    ['logins', text(`${report.logins}${report.logins === 0 ? '' : `, ${loginsFate(report)}`}`)],
     ['revision', text(`${report.lastRevision}, continues at ${report.revision}`)],
     ['old files', text(report.oldFiles)],
   ]);
@@ -103,21 +120,31 @@ function printPlan(output: Output, report: Report, { until, salvage }: RecoverOp
   if (salvage && !report.dropSessions && report.retired.length === 0 && logProblem === null && entries === null) {
     output.hint(`
 - The log of the only member was replayed to its end, so no logout or token revocation is undone.
-- That does not hold for an older copy of the directory, such as a volume snapshot: see --drop-sessions.
+- That does not hold for an older copy of the directory, such as a volume snapshot.
 - Nor does it if a start since the damage has logged "truncated an incomplete write".
 `);
     return;
   }
   output.hint(`
 - Writes after the last entry are lost. Of several survivors, recover only the one with the highest term, then index.
-- ${report.dropSessions ? 'Every user is logged out.' : 'Sessions whose deletion was lost become valid again. To log out every user, add --drop-sessions.'}
+- ${report.dropSessions ? 'Every user is logged out.' : 'Kept keys whose deletion was lost become valid again.'}
 - Lost token revocations are undone: revoke those tokens again.
 - Fence the retired members: if they start with their old data, they can form a second cluster.
 `);
 }
 
+function sessionsFate({ dropSessions, logins, loginChoice }: Report): string {
+  if (dropSessions) return 'ALL TO BE DELETED';
+  return logins === 0 || loginChoice === 'keep' ? 'kept' : 'kept unless they are logins';
+}
+
+function loginsFate({ dropSessions, loginChoice }: Report): string {
+  if (dropSessions || loginChoice === 'end') return 'TO BE ENDED';
+  return loginChoice === 'keep' ? 'kept' : 'to be decided: --end-logins or --keep-logins';
+}
+
 async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<void> {
-  const statement = 'the other members are fenced, and that logouts may be undone';
+  const statement = 'the other members are fenced, and that writes may be lost';
   if (!json && io.stdin.isTTY) {
     io.stderr.write(`Type "recover" to confirm that ${statement}: `);
     if ((await io.stdin.readLine()).trim() === 'recover') return;
@@ -125,13 +152,15 @@ async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<voi
   throw usageError('the recovery was not confirmed; nothing was changed', `add --yes to confirm that ${statement}`);
 }
 
-function printNextSteps(output: Output, { survivor, dropped, dropSessions }: Report): void {
+function printNextSteps(
+  output: Output,
+  { survivor, dropped, dropSessions, loginChoice, sessionLikeKeys }: Report,
+): void {
+  if (loginChoice === 'end') printSessionLikeKeys(output, sessionLikeKeys);
   const hasLosses = !dropSessions && dropped.sessions.length + dropped.unidentifiedSessions > 0;
-  let merge = hasLosses
+  const merge = hasLosses
     ? '\n     Then merge the newest backup from before this salvage: holdfast restore BACKUP --merge'
     : '';
-  if (hasLosses && dropped.backupsInDoubt)
-    merge += '\n     If it is in doubt, let those users log in again: --include-uncertain may undo logouts';
   output.hint(`Recovered. Next:
   1. Start this node as before. Running clients reconnect.${merge}
   2. Start new nodes with empty data directories and --join ${printable(survivor.address)}

@@ -9,6 +9,7 @@ import {
   restoreBackup,
 } from '@holdfast/backup';
 import { formatTime } from '@holdfast/base';
+import { describePolicy, describeScope } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { remarksOn } from '../backup/backup-summary.ts';
 import { ProgressBar } from '../backup/progress-bar.ts';
@@ -17,6 +18,7 @@ import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 import { endJsonWarnings, writeJsonWarning } from '../json-stderr.ts';
+import { askAboutLogins, endLoginsOption, printSessionLikeKeys } from '../login-choice.ts';
 import { type Output, text } from '../output.ts';
 import { integerOption, pathOption, timeOption, usageError } from '../parse.ts';
 
@@ -24,6 +26,8 @@ interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
   readonly replace?: true;
   readonly merge?: true;
   readonly yes?: true;
+  readonly endLogins?: true;
+  readonly keepLogins?: true;
   readonly includeDeleted?: true;
   readonly includeUncertain?: true;
   readonly abandonDropped?: true;
@@ -47,11 +51,15 @@ export function restoreCommand(io: Io): Command {
     .option('--to-revision <n>', 'restore to this revision', integerOption('--to-revision', 0, Number.MAX_SAFE_INTEGER))
     .option('--replace', 'replace all sessions of the cluster')
     .option('--merge', 'keep existing sessions and add only the missing ones')
+    .addOption(
+      endLoginsOption("leave out the backup's logins, so that no logout is undone, and restore its other keys"),
+    )
+    .option('--keep-logins', "restore the backup's logins, even if the cluster cannot know their logouts")
     .option('--include-deleted', 'also restore sessions that were deleted since the backup')
     .option('--include-uncertain', 'merge even if the cluster has lost the record of changes since the backup')
     .option('--abandon-dropped', 'merge a backup from after a salvage, and give up the sessions that it dropped')
     .option('--salvage', 'restore what is intact of a damaged backup, and list what is left out')
-    .option('--resume-ttls', 'after a wrong clock: give sessions the TTL that they had left; may undo later logouts')
+    .option('--resume-ttls', 'after a wrong clock: give sessions the TTL that they had left')
     .option('--yes', 'confirm that existing sessions may be removed')
     .option('--encryption-key-file <file>', 'key file for decrypting the backup', pathOption('--encryption-key-file'))
     .action((directory: string, options: RestoreOptions) => restore(io, directory, options));
@@ -69,6 +77,7 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
   await withClient(io, options, async (client, output) => {
     if (options.replace && !options.yes) await refuseUnconfirmed(client);
     const warnings: string[] = [];
+    let stop: AbortSignal;
     const restored = await restoreBackup(client, directory, {
       ...options,
       warn: (warning) => {
@@ -83,7 +92,8 @@ async function restore(io: Io, directory: string, options: RestoreOptions): Prom
       mode: options.replace ? 'replace' : options.merge ? 'merge' : undefined,
       progressOf: (part, total) => new ProgressBar(io, part, total, isShown),
       onRegistered: () => isShown && io.stderr.write(`${REGISTERED}\n`),
-      cancellation: () => abortOnStop(io, isShown),
+      cancellation: () => (stop = abortOnStop(io, isShown)),
+      chooseLogins: (problem) => askAboutLogins(io, output, problem, stop),
     });
     endJsonWarnings(io);
     printOutcome(output, restored, options, warnings);
@@ -121,6 +131,10 @@ function printOutcome(
     cutoffMs,
     pendingSalvage,
     loss,
+    skippedLogins = 0,
+    sessionLikeKeys,
+    restoredSettings,
+    omittedSettings,
   }: Outcome,
   { replace, includeDeleted }: RestoreOptions,
   warnings: readonly string[],
@@ -133,12 +147,16 @@ function printOutcome(
       skipped,
       skippedDeleted,
       skippedUncertain,
+      skippedLogins,
+      ...(sessionLikeKeys !== undefined && { sessionLikeKeys }),
       revision,
       backupRevision,
       backupTime,
       allExpired: hasExpired,
       ...(cutoffMs !== undefined && { tombstoneCutoff: formatTime(cutoffMs) }),
       ...(pendingSalvage && { pendingSalvage }),
+      ...(namesOf(restoredSettings).length > 0 && { restoredSettings }),
+      ...(namesOf(omittedSettings).length > 0 && { omittedSettings }),
       ...loss,
       ...(warnings.length > 0 && { warnings }),
     });
@@ -153,16 +171,24 @@ function printOutcome(
   ]);
   if (loss !== undefined) printLoss(output, loss);
   if (isInDoubt || pendingSalvage) {
-    output.hint(`nothing was restored: ${whyDeclined(isInDoubt, isOtherCluster, pendingSalvage, cutoffMs)}`);
+    const reason = whyDeclined(isInDoubt, isOtherCluster, pendingSalvage, cutoffMs, skippedLogins);
+    output.hint(`nothing was restored: ${reason}`);
     return;
   }
   if (isOtherCluster) {
     output.hint(
       "the backup is from another cluster: restart that cluster's applications, or they will fail with WRONG_CLUSTER",
     );
-    output.hint('a backup restores no policies, quotas or tokens: set them before the applications start');
+    output.hint('a backup holds no tokens: create them again');
   }
-  const others = skipped - skippedDeleted;
+  for (const name of namesOf(restoredSettings)) output.hint(`restored ${name}`);
+  for (const name of namesOf(omittedSettings))
+    output.hint(`the cluster keeps its own settings, so it did not get the backup's ${name}`);
+  if (sessionLikeKeys !== undefined) {
+    output.hint(`sessions skipped because they are logins: ${skippedLogins}`);
+    printSessionLikeKeys(output, sessionLikeKeys);
+  }
+  const others = skipped - skippedDeleted - skippedLogins;
   if (others > 0)
     output.hint(`sessions skipped because they have expired${replace ? '' : ' or already exist'}: ${others}`);
   if (skippedDeleted === 0) return;
@@ -175,11 +201,19 @@ function printOutcome(
   output.hint(`${which}; --include-deleted restores them, which undoes these logouts`);
 }
 
+function namesOf({ policies = [], quotas = [] }: Partial<Outcome['restoredSettings']> = {}): string[] {
+  return [
+    ...policies.map((policy) => printable(`policy ${describePolicy(policy)}`)),
+    ...quotas.map((quota) => printable(`quota for ${describeScope(quota)}`)),
+  ];
+}
+
 function whyDeclined(
   isInDoubt: boolean,
   isOtherCluster: boolean,
   salvage: Outcome['pendingSalvage'],
   cutoffMs: number | undefined,
+  logins: number,
 ): string {
   const where = salvage?.backup
     ? `among these chains, that is ${printable(salvage.backup)}`
@@ -195,10 +229,14 @@ function whyDeclined(
     cutoffMs === undefined
       ? 'has lost the record of changes after this backup'
       : `has dropped its tombstones up to ${formatTime(cutoffMs)} to free space`;
+  const otherwise =
+    logins === 0
+      ? 'accept that with --include-uncertain'
+      : `choose for its ${logins} ${logins === 1 ? 'login' : 'logins'}: --end-logins restores only the other keys, and --keep-logins accepts undone logouts`;
   return (
     `the cluster ${cause}, so any missing session may be logged out or outdated. ` +
     `${salvage ? mergeEarlier : 'Merge a newer backup of this cluster.'} ` +
-    'If there is no other, let these users log in again, or accept undone logouts with --include-uncertain'
+    `If there is no other, ${otherwise}`
   );
 }
 

@@ -13,7 +13,9 @@ import {
   type StorageBootPorts,
   type Survivor,
   salvageSurvivor,
+  undecidedLogins,
 } from '@holdfast/replica';
+import { type LoginChoice, type LoginOptions, loginChoiceOf } from '@holdfast/sessions';
 import { DataDirectory, isRecoveryPending, type NodeRecord, reasonOf, settleRecovery } from '@holdfast/storage';
 import type { NodeConfig } from '../config.ts';
 import { asRequestError } from '../start/start-failure.ts';
@@ -25,7 +27,7 @@ import { refuseUnfenced } from './fencing.ts';
 export type { Losses, RecoveryPlan, Survivor };
 export type StoppedNodeOptions = Pick<NodeConfig, 'dataDirectory' | 'encryptionKeyFile' | 'log'>;
 
-interface RecoverOptions extends StoppedNodeOptions {
+interface RecoverOptions extends StoppedNodeOptions, LoginOptions {
   readonly dropSessions: boolean;
   /** Drops the log entries from this index on. */
   readonly until?: number | undefined;
@@ -35,6 +37,8 @@ interface RecoverOptions extends StoppedNodeOptions {
   readonly dryRun?: boolean;
   /** Called before `plan` is applied. Resolves to whether to proceed. */
   readonly confirm: (survivor: Survivor, plan: RecoveryPlan) => Promise<boolean>;
+  /** Called after `confirm` if the node holds logins, and no option decides about them. Without a choice, the recovery fails. */
+  readonly chooseLogins?: (problem: string) => Promise<LoginChoice | undefined>;
 }
 
 interface RecoveryOutcome {
@@ -61,8 +65,11 @@ export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
     await refuseUnfenced(node.record, []);
     const open = options.salvage ? salvageSurvivor : openSurvivor;
     return withSurvivor(open(node.ports, node.record, { until: options.until }), async (survivor) => {
-      const plan = planRecovery(survivor, { wallMs: systemClock.wallMs(), dropSessions: options.dropSessions });
+      const choices = { dropSessions: options.dropSessions, loginChoice: loginChoiceOf(options) };
+      let plan = await planRecovery(survivor, { wallMs: systemClock.wallMs(), ...choices });
       if (!(await options.confirm(survivor, plan))) return { survivor, plan, isRecovered: false };
+      const problem = undecidedLogins(plan);
+      if (problem !== undefined) plan = { ...plan, loginChoice: await options.chooseLogins?.(problem) };
       // Check again that no member is running: time has passed, and the log may name more members.
       await refuseUnfenced(node.record, plan.retired);
       await recover(node.ports, survivor, plan);

@@ -65,11 +65,15 @@ export async function replayLog(
         throw applyFailure(entry.index, error);
       }
       position.leave(entry.index);
-      if (flushBytes.isReachedBy(machine.dirtyBytes)) await machine.flush();
+      await flushIfDue(machine);
     }
   } finally {
     await position.close();
   }
+}
+
+export async function flushIfDue(machine: SessionMachine): Promise<void> {
+  if (flushBytes.isReachedBy(machine.dirtyBytes)) await machine.flush();
 }
 
 export function entriesAfter(log: Log, appliedIndex: LogIndex): DroppedEntries | undefined {

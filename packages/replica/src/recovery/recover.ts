@@ -1,6 +1,13 @@
 /** Disaster recovery: turns one surviving node into a cluster with a single voter. */
 import { invalid } from '@holdfast/protocol';
-import { type MemberRecord, recoveredSnapshot } from '@holdfast/sessions';
+import {
+  type LoginChoice,
+  type LoginCounts,
+  loginsAtRisk,
+  type MemberRecord,
+  missingLoginChoice,
+  recoveredSnapshot,
+} from '@holdfast/sessions';
 import {
   commitRecovery,
   type KnownMember,
@@ -12,20 +19,28 @@ import {
 } from '@holdfast/storage';
 import { logOptions, openStorage } from '../state/storage-boot.ts';
 import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
+import { countLogins, endLogins } from './logins.ts';
 import { type HistoryPosition, successorOf } from './successor.ts';
 import type { Survivor } from './survivor.ts';
 
-export interface RecoveryPlan extends HistoryPosition {
+export interface RecoveryPlan extends HistoryPosition, LoginCounts {
   readonly survivor: MemberRecord;
   readonly retired: readonly MemberRecord[];
   readonly dropSessions: boolean;
+  readonly loginChoice: LoginChoice | undefined;
+}
+
+interface PlanOptions {
+  readonly wallMs: number;
+  readonly dropSessions: boolean;
+  readonly loginChoice?: LoginChoice | undefined;
 }
 
 /** Changes nothing. @throws {RequestError} VALIDATION */
-export function planRecovery(
+export async function planRecovery(
   { record, machine, term }: Survivor,
-  { wallMs, dropSessions }: { readonly wallMs: number; readonly dropSessions: boolean },
-): RecoveryPlan {
+  { wallMs, dropSessions, loginChoice }: PlanOptions,
+): Promise<RecoveryPlan> {
   const { nodeId, epoch = 0 } = record;
   const survivor = machine.member(nodeId);
   if (survivor === undefined) {
@@ -40,7 +55,15 @@ export function planRecovery(
     survivor,
     retired,
     dropSessions,
+    loginChoice,
+    ...(await countLogins(machine)),
   };
+}
+
+/** Why the operator must still choose to end or to keep the plan's logins. Undefined if no choice is missing. */
+export function undecidedLogins({ logins, loginChoice, dropSessions }: RecoveryPlan): string | undefined {
+  if (logins === 0 || loginChoice !== undefined || dropSessions) return undefined;
+  return loginsAtRisk('this node', logins, "it may lack the cluster's last writes");
 }
 
 /**
@@ -48,6 +71,9 @@ export function planRecovery(
  * @throws {StorageError | RequestError}
  */
 export async function recover(ports: StorageBootPorts, survivor: Survivor, plan: RecoveryPlan): Promise<void> {
+  const problem = undecidedLogins(plan);
+  if (problem !== undefined) throw missingLoginChoice(problem);
+  if (plan.loginChoice === 'end') await endLogins(survivor.machine);
   const record: NodeRecord = {
     ...survivor.record,
     epoch: plan.epoch,

@@ -16,6 +16,7 @@ import { revokedTokensOf } from '../machine-state.ts';
 import { runEvict, runQuotaBaseline, runSetQuota } from '../quotas/quota-commands.ts';
 import { runDropTombstones } from '../restore/cutoff-command.ts';
 import { runBackupHold, runBackupRelease } from '../restore/hold-commands.ts';
+import { inheritedRestoreRevision } from '../restore/last-restore.ts';
 import { recordMisses } from '../restore/missed-writes.ts';
 import {
   runRestoreBegin,
@@ -213,6 +214,7 @@ function runSetVersion({ state, versions, marks }: Context, { version }: Request
     if (state.version < sinceVersion.mergeRule && version >= sinceVersion.mergeRule) marks.handOver();
     if (state.version < sinceVersion.tombstoneCutoff && version >= sinceVersion.tombstoneCutoff)
       state.cutoff = { ...state.cutoff, revisionMin: state.revision, timeMsMin: state.logTimeMs };
+    if (state.version < sinceVersion.lastRestore) state.lastRestoreRevision = inheritedRestoreRevision(state);
     state.version = version;
   }
   return done('set-version', { version: state.version });

@@ -46,7 +46,7 @@ export function enforceUserLimit(
   to: string | null,
   limit: UserLimit | null,
   isCounted?: (id: string) => boolean,
-  order = byRevision,
+  order = context.state.version >= sinceVersion.oldestByTime ? byCreationTime : byRevision,
 ): Reply | undefined {
   if (limit === null || to === null || from === to) return undefined;
   const sessions = limit.prefix ? sessionsForPrefix(context, to, limit.prefix) : sessionsOf(context, to);
@@ -171,7 +171,7 @@ function byRevision(left: Age, right: Age): number {
   return left.createdRevision - right.createdRevision || (left.id < right.id ? -1 : 1);
 }
 
-/** Unlike the revision, the creation time survives a restore. Writes of earlier versions must keep their order. */
+/** Unlike the revision, the creation time survives a restore. */
 export function byCreationTime(left: Age, right: Age): number {
   return left.createdAt - right.createdAt || byRevision(left, right);
 }

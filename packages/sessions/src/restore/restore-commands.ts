@@ -195,6 +195,7 @@ export function afterEntry(context: Context, events: EventLog, revisionMax: numb
   }
   state.revision = revision;
   restore.revision = revision;
+  state.lastRestoreRevision = revision;
   events.restart(revision);
   context.history.restored();
   recent.restoredRevision = revision;

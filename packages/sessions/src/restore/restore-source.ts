@@ -1,6 +1,7 @@
 /** The client's side of a restore: converts a snapshot to restore chunks. */
 
 import { viewOf } from '@holdfast/base';
+import { textAt } from '@holdfast/protocol';
 import { HIDDEN_ID_BYTE, utf8Copy } from '../bytes.ts';
 import { collectionIdOf, renumbered } from '../collections/record-ids.ts';
 import type { HashBytes } from '../hash.ts';
@@ -82,14 +83,44 @@ export function withoutFieldRevisions(item: Uint8Array): Uint8Array {
   return short;
 }
 
-/** Adds to the timestamps of the sessions in a valid chunk, in place. */
-export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
+/**
+ * Adds to the timestamps of the sessions in a valid chunk, in place.
+ * @param clockMs converts them to the log time of the cluster that receives them
+ * @param pausedMs also postpones the expiries. A session keeps its age, by which per-user limits choose the oldest,
+ *   unless it has a lifetime, which counts from its creation.
+ */
+export function shiftTimes(chunk: Uint8Array, clockMs: number, pausedMs: number): void {
   const view = viewOf(chunk);
-  for (const head of sessionHeadOffsets(chunk)) {
-    const expires = (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
-    for (const field of [headAt.createdAt, headAt.lastAccessedAt, ...(expires ? [headAt.expiresAt] : [])]) {
-      view.setFloat64(head + field, Math.max(0, view.getFloat64(head + field) + shiftMs));
-    }
+  const shift = (at: number, byMs: number): void => view.setFloat64(at, Math.max(0, view.getFloat64(at) + byMs));
+  for (const { head } of sessionOffsets(chunk)) {
+    const flags = view.getUint8(head + headAt.flags);
+    const ageShiftMs = clockMs + ((flags & headFlags.lifetime) === 0 ? 0 : pausedMs);
+    shift(head + headAt.createdAt, ageShiftMs);
+    shift(head + headAt.lastAccessedAt, ageShiftMs);
+    if ((flags & headFlags.expires) !== 0) shift(head + headAt.expiresAt, clockMs + pausedMs);
+  }
+}
+
+/**
+ * Offers each session of a chunk that is live at `nowMs` to `isChosen`, and makes the chosen ones expired, in place. The
+ * cluster then skips them, and frees the pages of their collections, which may be in any other chunk. Malformed
+ * sessions are left to its validation.
+ */
+export function expireSessions(
+  chunk: Uint8Array,
+  nowMs: number,
+  isChosen: (id: string, hasUser: boolean, hasExpiry: boolean) => boolean,
+): void {
+  const view = viewOf(chunk);
+  for (const { id: idAt, head } of sessionOffsets(chunk)) {
+    const id = head + LABELS_AT <= chunk.length ? textAt(chunk, idAt, head) : undefined;
+    if (id === undefined) continue;
+    const flags = view.getUint8(head + headAt.flags);
+    const hasExpiry = (flags & headFlags.expires) !== 0;
+    if (hasExpiry && view.getFloat64(head + headAt.expiresAt) <= nowMs) continue;
+    if (!isChosen(id, (flags & headFlags.user) !== 0, hasExpiry)) continue;
+    view.setUint8(head + headAt.flags, flags | headFlags.expires);
+    view.setFloat64(head + headAt.expiresAt, 0);
   }
 }
 
@@ -97,7 +128,7 @@ export function shiftTimes(chunk: Uint8Array, shiftMs: number): void {
 export function latestExpiryIn(chunk: Uint8Array): number {
   const view = viewOf(chunk);
   let latestMs = 0;
-  for (const head of sessionHeadOffsets(chunk)) {
+  for (const { head } of sessionOffsets(chunk)) {
     const expires = head + LABELS_AT <= chunk.length && (view.getUint8(head + headAt.flags) & headFlags.expires) !== 0;
     if (!expires) return Number.POSITIVE_INFINITY;
     latestMs = Math.max(latestMs, view.getFloat64(head + headAt.expiresAt));
@@ -111,12 +142,13 @@ function headOffset(bytes: Uint8Array, itemAt = 0): number {
   return itemAt + ITEM_ID_AT + idBytes;
 }
 
-/** The `headOffset` of each session in a chunk. Hidden records, such as the pages of collections, are skipped. */
-function* sessionHeadOffsets(chunk: Uint8Array): Generator<number> {
+/** Where each session's ID and metadata begin in a chunk. Hidden records, such as the pages of collections, are skipped. */
+function* sessionOffsets(chunk: Uint8Array): Generator<{ readonly id: number; readonly head: number }> {
   const view = viewOf(chunk);
   for (let at = 0; at < chunk.length; at += LENGTH_BYTES + view.getUint32(at)) {
     const itemAt = at + LENGTH_BYTES;
-    if (chunk[itemAt + ITEM_ID_AT] !== HIDDEN_ID_BYTE) yield headOffset(chunk, itemAt);
+    const id = itemAt + ITEM_ID_AT;
+    if (chunk[id] !== HIDDEN_ID_BYTE) yield { id, head: headOffset(chunk, itemAt) };
   }
 }
 

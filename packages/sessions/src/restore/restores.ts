@@ -10,6 +10,7 @@ import type { Context } from '../commands/context.ts';
 import type { TableStore } from '../engine/table-store.ts';
 import { hashId } from '../hash.ts';
 import type { MachineState } from '../machine-state.ts';
+import { LAST_RESTORE_ID } from './last-restore.ts';
 import { MissedDeletions } from './missed-deletions.ts';
 import { ProposalCheck } from './proposal-check.ts';
 import { finishRestore, type RestoreMoverPorts } from './restore-mover.ts';
@@ -140,14 +141,18 @@ export class Restores {
   }
 
   outcome(id: string, backup?: BackupPosition, withSalvage = false, backupTimeMs?: number): RestoreOutcome {
-    const { restore } = this.#ports.state;
+    const { restore, version, lastRestoreRevision } = this.#ports.state;
     const salvageRevision = withSalvage ? this.salvageRevision : undefined;
     const salvage = salvageRevision !== undefined && { salvageRevision };
     const cutoff = salvage && backupTimeMs !== undefined ? this.cutoff : undefined;
     const dropped = backup && cutoff && backup.revision < cutoff.revision && { cutoffMs: cutoff.timeMs };
     const doubt = backup && { isInDoubt: this.isInDoubt(backup, backupTimeMs), ...salvage, ...dropped };
-    if (restore?.id !== id)
-      return { state: 'unknown', restored: 0, skipped: 0, skippedDeleted: 0, revision: 0, ...doubt };
+    if (restore?.id !== id) {
+      const empty = { restored: 0, skipped: 0, skippedDeleted: 0, ...doubt };
+      return id === LAST_RESTORE_ID && version >= sinceVersion.lastRestore
+        ? { state: 'done', revision: lastRestoreRevision, ...empty }
+        : { state: 'unknown', revision: 0, ...empty };
+    }
     const { phase, restored, skipped, skippedDeleted, revision } = restore;
     return { state: phase === 'done' ? 'done' : 'staging', restored, skipped, skippedDeleted, revision, ...doubt };
   }

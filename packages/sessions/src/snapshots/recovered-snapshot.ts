@@ -5,6 +5,7 @@ import type { HashBytes } from '../hash.ts';
 import { decodeState, encodeState, type MachineState } from '../machine-state.ts';
 import { MemberTable } from '../member-table.ts';
 import { ShardCounters } from '../records/shard-counters.ts';
+import type { LoginChoice } from '../restore/logins.ts';
 import type { MissState } from '../restore/miss-state.ts';
 import type { MemberRecord } from '../types.ts';
 import { damagedSnapshot, type Item, itemKinds, toChunks } from './snapshot-items.ts';
@@ -16,6 +17,7 @@ interface RecoveredState {
   readonly survivor: MemberRecord;
   readonly revision: number;
   readonly dropSessions: boolean;
+  readonly loginChoice?: LoginChoice | undefined;
 }
 
 const sessionKinds: readonly number[] = [itemKinds.session, itemKinds.userIndex, itemKinds.access];
@@ -54,7 +56,8 @@ export function recoveredSnapshot(
   return toChunks(items());
 }
 
-function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }: RecoveredState): MachineState {
+function rewrite(state: MachineState, recovered: RecoveredState): MachineState {
+  const { meta, survivor, revision, dropSessions, loginChoice } = recovered;
   const { members, counters } = state;
   const formerIds = [...members.removedIds(), ...members.all().map(({ nodeId }) => nodeId)];
   // Recount quota usage, because sessions may have been dropped or lost to damage.
@@ -64,6 +67,8 @@ function rewrite(state: MachineState, { meta, survivor, revision, dropSessions }
     appliedIndex: meta.index,
     appliedTerm: meta.term,
     revision,
+    // An earlier backup may hold logins that this node lacks, and whose logouts are lost.
+    lastRestoreRevision: loginChoice === 'keep' ? state.lastRestoreRevision : revision,
     members: MemberTable.import({
       nextNodeId: members.nextNodeId,
       conf: meta.conf,

@@ -5,6 +5,7 @@ import type { HashBytes } from '../hash.ts';
 import { decodeState, infoOf, type StateInfo } from '../machine-state.ts';
 import { ACCESS_VALUE_BYTES, readsIn } from '../records/access-table.ts';
 import { headAt, LABELS_AT } from '../records/record-codec.ts';
+import { type ClusterSettings, settingsOf } from '../restore/cluster-settings.ts';
 import { damagedSnapshot, itemKinds } from './snapshot-items.ts';
 import { preambles } from './snapshot-preamble.ts';
 import { verifiedBatches, verifiedItems } from './verified-items.ts';
@@ -55,9 +56,14 @@ function withReads(item: Uint8Array, access: Uint8Array): Uint8Array {
 }
 
 /** Reads only the beginning of a snapshot. @throws {RequestError} CORRUPT, UPGRADE_REQUIRED, VALIDATION */
-export async function snapshotInfo(chunks: AsyncIterable<Uint8Array>, hashBytes: HashBytes): Promise<StateInfo> {
+export async function snapshotInfo(
+  chunks: AsyncIterable<Uint8Array>,
+  hashBytes: HashBytes,
+): Promise<StateInfo & { readonly settings: ClusterSettings }> {
   for await (const { kind, payload } of verifiedItems(preambles.state, chunks, hashBytes)) {
-    if (kind === itemKinds.state) return infoOf(decodeState(payload));
+    if (kind !== itemKinds.state) continue;
+    const state = decodeState(payload);
+    return { ...infoOf(state), settings: settingsOf(state) };
   }
   throw damagedSnapshot('the state record is missing');
 }

@@ -188,7 +188,7 @@ export function storagePorts(
     }),
     machineOptions: {
       blocks: { blockBytes, segmentBytes: 8 * blockBytes, batchBytes: 8 * blockBytes, mergeWidth: 3 },
-      history: historyLimitsOf(world.seed),
+      history: historyLimitsOf(world),
     },
     sessionMemoryBytes: profile.sessionMemoryBytes,
     report,

@@ -1,5 +1,5 @@
 /** Every disk but one is destroyed, and the operator recovers the cluster from the survivor. */
-import { openSurvivor, planRecovery, recover, type StorageBootPorts } from '@holdfast/replica';
+import { openSurvivor, planRecovery, recover, type StorageBootPorts, salvageSurvivor } from '@holdfast/replica';
 import { type NodeRecord, readNodeRecord, settleRecovery } from '@holdfast/storage';
 import { Incarnation } from '../cluster/incarnation.ts';
 import type { Machine } from '../cluster/machine.ts';
@@ -8,6 +8,7 @@ import { Checker } from '../invariants/checker.ts';
 import { TimeChecker } from '../invariants/time-checker.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { World } from '../world/world.ts';
+import { checkEndedLogins } from './ended-logins.ts';
 import type { Target } from './fault.ts';
 import { type FormerMember, setAside } from './former-members.ts';
 import { checkSalvage, damageLog, destroyBlock, readIntact } from './salvage.ts';
@@ -65,6 +66,7 @@ export async function recoverCluster(world: World, disaster: Disaster): Promise<
   const { machine, service, isLossless } = disaster;
   const { nemesis, disk } = world.random;
   if (world.profile.hasDiskEngine) await trySalvage(world, disaster);
+  await tryEndingLogins(world, disaster);
   let isDone = false;
   for (let crashes = nemesis.below(CRASHES_MAX + 1); !isDone; crashes -= 1) {
     isDone = await new Promise<boolean>((resolve, reject) => {
@@ -102,6 +104,17 @@ async function trySalvage(world: World, { machine }: Disaster): Promise<void> {
   });
 }
 
+function tryEndingLogins(world: World, { machine }: Disaster): Promise<void> {
+  return onCopy(world, machine, async (ports, record) => {
+    const isDamaged = world.profile.hasDiskEngine && world.seed % 2 === 0;
+    if (isDamaged) await destroyBlock(world, ports);
+    const survivor = await (isDamaged
+      ? salvageSurvivor({ ...ports, report: () => {} }, record)
+      : openSurvivor(ports, record));
+    await checkEndedLogins(world, ports, survivor, machine.clock.wallMs);
+  });
+}
+
 /** Calls `run` on the machine's disk, and then undoes all its changes. */
 async function onCopy<T>(
   world: World,
@@ -130,7 +143,8 @@ async function attempt(world: World, { machine, isLossless }: Disaster, incarnat
   if (record.recovery !== undefined) return;
   const survivor = await openSurvivor(ports, record);
   world.checker.replayed(record.nodeId, survivor.machine);
-  await recover(ports, survivor, planRecovery(survivor, { wallMs: machine.clock.wallMs, dropSessions: !isLossless }));
+  const choice = isLossless ? ({ dropSessions: false, loginChoice: 'keep' } as const) : { dropSessions: true };
+  await recover(ports, survivor, await planRecovery(survivor, { wallMs: machine.clock.wallMs, ...choice }));
 }
 
 function offlinePorts(world: World, machine: Machine, incarnation: Incarnation): StorageBootPorts {

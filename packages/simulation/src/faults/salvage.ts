@@ -3,7 +3,14 @@
  * backup afterwards, may leave a session (a stored key) in an outdated state, unless its last write is unreadable.
  */
 import { crc32 } from 'node:zlib';
-import { type Answers, type Command, encodeBatch, encodeCommandBody, operationCodes } from '@holdfast/protocol';
+import {
+  type Answers,
+  type Command,
+  encodeBatch,
+  encodeCommandBody,
+  type ListItem,
+  operationCodes,
+} from '@holdfast/protocol';
 import { openStorage, openSurvivor, type StorageBootPorts, salvageSurvivor } from '@holdfast/replica';
 import { restoreChunks, type SessionMachine, writesOf } from '@holdfast/sessions';
 import { checksum, Log, type MemoryDisk, type NodeRecord } from '@holdfast/storage';
@@ -150,12 +157,15 @@ async function merge(machine: SessionMachine, { chunks, revision }: Backup): Pro
  * A digest of each session's data, user and expiry, by ID. A repair may change revisions, creation times and access
  * counts.
  */
-export async function sessionDigests(machine: SessionMachine): Promise<Map<string, string>> {
+export async function sessionDigests(
+  machine: SessionMachine,
+  isIncluded = (_item: ListItem) => true,
+): Promise<Map<string, string>> {
   const digests = new Map<string, string>();
   let cursor: string | null = null;
   do {
     const page: Answers['list'] = await machine.list({ filter: {}, limit: 1_000, cursor, withData: true });
-    for (const { id, data, metadata } of page.items) {
+    for (const { id, data, metadata } of page.items.filter(isIncluded)) {
       digests.set(id, [crc32(data ?? ''), metadata.user, metadata.expiresAt].join());
     }
     cursor = page.cursor;

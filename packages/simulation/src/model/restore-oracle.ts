@@ -6,6 +6,8 @@
  *   flush, within its scope), even of a session that exists only in the backup.
  * - A login with a limit of one session and `drop-oldest` counts as such a deletion, within the limit's prefix.
  * - If tombstones were dropped, only deletions up to that cutoff may be undone, and only after a warning.
+ * - Unless the operator chose to keep the logins, none returns whose logout was acknowledged after the backup, even if
+ *   the cluster lacked it then. If the operator chose to end them, none returns at all.
  * - Every other session of the backup comes back. A merge leaves existing sessions alone, and a replacement drops them.
  *
  * In ambiguous cases, as after a write that found no session or has an unknown outcome, a session may return or not.
@@ -16,6 +18,7 @@ import { Violation } from '../invariants/violation.ts';
 import { show } from './compare.ts';
 import { covers, type Deletion } from './deletions.ts';
 import { type History, isLive, type Position, type Session } from './history.ts';
+import { isLoginIn } from './restored-logins.ts';
 
 /**
  * Before state machine version 6, a key younger than this with no user or TTL may leave no tombstone if EXPIRE deletes
@@ -30,6 +33,8 @@ export interface Restore {
   /** The state that the backup holds. */
   readonly backup: Position;
   readonly includesDeleted: boolean;
+  /** What the operator chose for the backup's logins, with an option or when asked. */
+  logins?: 'end' | 'keep' | undefined;
   /** When the operator started the command. */
   readonly start: Position;
   /** When the command reported its registration with the cluster, or began to read the backup if that was earlier. */
@@ -57,7 +62,7 @@ interface Logged {
 export class RestoreOracle {
   readonly restores = new Map<string, Restore>();
   /** Counts restored sessions, and sessions that a client deleted while they existed only in the backup. */
-  readonly counts = { restoredSessions: 0, logoutsOfMissingSessions: 0 };
+  readonly counts = { restoredSessions: 0, logoutsOfMissingSessions: 0, loginsEndedInRestores: 0 };
   /** The last state whose tombstones were dropped to free space. */
   cutoff: Position = -1;
   readonly #history: History;
@@ -165,6 +170,10 @@ export class RestoreOracle {
   #judge(restore: Restore, id: string, session: Session, isBack: boolean): void {
     const history = this.#history;
     const { position } = history;
+    const isLogin = isLoginIn(history, restore, id, session);
+    if (isBack && isLogin === true) this.#judgeLogin(restore, id, session);
+    const isEnded = restore.logins === 'end' && isLogin !== false;
+    if (!isBack && isEnded) this.counts.loginsEndedInRestores += 1;
     const since = restore.includesDeleted ? restore.start : restore.backup;
     const logged = this.#logged.filter((write) => write.position > since && covers(write.deletion, id, session));
     const removal = logged.find((write) => this.#isRemembered(restore, write));
@@ -191,9 +200,30 @@ export class RestoreOracle {
     if (mayBeMissed && missed !== undefined) this.#logged.push({ position: missed.position, deletion: { id } });
     if (removal === undefined && logout !== undefined) this.counts.logoutsOfMissingSessions += 1;
     // A session may also stay absent if its live version has expired, even though the backup's version has not.
-    if (isBack || logged.length > 0 || logout !== undefined || history.hasExpired(id, since)) return;
+    if (isBack || isEnded || logged.length > 0 || logout !== undefined || history.hasExpired(id, since)) return;
     const problem = `${describe(restore)} omits ${show(id)} of user ${session.user}, which nobody has deleted`;
     throw new Violation('a restore brings back the rest', problem);
+  }
+
+  /** @throws {Violation} unless this login may return */
+  #judgeLogin(restore: Restore, id: string, session: Session): void {
+    const { logins, includesDeleted, backup, start } = restore;
+    const history = this.#history;
+    if (logins === 'end')
+      throw new Violation('ending drops exactly the logins', `${describe(restore)} brings back ${show(id)}`);
+    if (logins === 'keep' || includesDeleted) return;
+    // A tombstone may end during a restore that began in time.
+    const isInTime = !this.#mayBeForgotten(backup, start);
+    const logout = this.#acknowledged.find(
+      ({ window, deletion }) =>
+        window.from >= backup &&
+        covers(deletion, id, session) &&
+        history.at(window.to).get(id) === undefined &&
+        !(isInTime && this.#mayBeForgotten(window.from, history.position)),
+    );
+    if (logout === undefined) return;
+    const problem = `${describe(restore)} brings back ${show(id)}, but ${show(logout.deletion)} was acknowledged`;
+    throw new Violation('logins return only by choice', problem);
   }
 
   #isRemembered(

@@ -18,6 +18,7 @@ import {
   type RequestOf,
   readFields,
   type Scope,
+  sinceVersion,
   storeCommand,
   type UserLimit,
 } from '@holdfast/protocol';
@@ -303,7 +304,8 @@ export class Write {
     if (others.length < limit.sessions) return true;
     if (limit.whenFull === 'reject') return false;
     const age = (other: string): number => this.#get(other)?.createdRevision ?? 0;
-    const timeMs = (other: string): number => (by === undefined ? 0 : (this.#get(other)?.createdAt ?? 0));
+    const isByTime = by !== undefined || this.#state.version >= sinceVersion.oldestByTime;
+    const timeMs = (other: string): number => (isByTime ? (this.#get(other)?.createdAt ?? 0) : 0);
     others.sort((a, b) => timeMs(a) - timeMs(b) || age(a) - age(b) || (a < b ? -1 : 1));
     this.remove(others.slice(0, others.length + 1 - limit.sessions), () => 'user-limit');
     return true;

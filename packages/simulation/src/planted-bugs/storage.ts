@@ -161,6 +161,20 @@ export const storageBugs: readonly PlantedBug[] = [
     foundBy: ['a restore undoes no deletion'],
   },
   {
+    name: 'restore forgets an earlier restore',
+    source: 'release 0.11.0: only the history of ended sessions told of one',
+    breaks: 'a login returns whose logout found it missing, because the earlier restore had removed it',
+    patches: [
+      {
+        file: 'packages/sessions/src/restore/restore-commands.ts',
+        find: '  state.lastRestoreRevision = revision;\n',
+        replace: '',
+      },
+    ],
+    foundBy: ['logins return only by choice'],
+    options: { workload: 'restores' },
+  },
+  {
     name: 'merge copies only one step of the existing sessions',
     source: 'a paged scan that takes a full page for the last',
     breaks: 'sessions that existed before a merge are gone after it',

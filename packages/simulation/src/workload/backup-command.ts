@@ -3,7 +3,6 @@ import type { BackupClient, RestoreHost } from '@holdfast/backup/core';
 import { type Request, RequestError } from '@holdfast/protocol';
 import { MemoryDisk } from '@holdfast/storage';
 import type { Machine } from '../cluster/machine.ts';
-import { WALL_START_MS } from '../cluster/machine-clock.ts';
 import { SimulatedEngine } from '../disk/simulated-engine.ts';
 import { newCounts } from '../world/counts.ts';
 import type { Random } from '../world/random.ts';
@@ -53,7 +52,6 @@ export class BackupCommand {
   hostOf(restoreId: string): RestoreHost {
     const yieldTurn = (): Promise<void> => this.#sleep(1);
     return {
-      nowMs: () => WALL_START_MS + this.#world.scheduler.nowMs,
       sleep: (durationMs, signal) =>
         new Promise((resolve) => {
           const end = (): void => {

@@ -2,12 +2,14 @@
 
 import { linksOf, noProgress, type RestoreOptions, runRestore, takePart } from '@holdfast/backup/core';
 import { isRequestError, isRetryable, problemOf, type RequestError } from '@holdfast/protocol';
+import { tombstoneRetention } from '@holdfast/sessions';
 import { BackupDirectory, type BackupPart, MemoryDisk, noCompression } from '@holdfast/storage';
 import type { Machine } from '../cluster/machine.ts';
 import { Violation } from '../invariants/violation.ts';
 import type { Mix } from '../mix/mix.ts';
 import type { Position } from '../model/history.ts';
 import type { Restore } from '../model/restore-oracle.ts';
+import { mayFollowRestore, mayHoldLogins } from '../model/restored-logins.ts';
 import type { RespClient } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
 import type { Random } from '../world/random.ts';
@@ -166,6 +168,7 @@ export class RestoreWorkload implements Scenario {
     const includesDeleted = random.chance(0.5);
     const restoreId = `restore-${model.oracle.restores.size}-${Math.round(this.#world.scheduler.nowMs)}`;
     const restore: Restore = { id: restoreId, mode, backup: position, includesDeleted, start: model.history.position };
+    restore.logins = random.chance(0.3) ? random.pick(['end', 'keep'] as const) : undefined;
     model.oracle.restores.set(restoreId, restore);
     trace.line('operator', () => `restores ${parts.length} links: ${JSON.stringify({ ...restore, ...point })}`);
 
@@ -194,9 +197,17 @@ export class RestoreWorkload implements Scenario {
     const options = {
       mode,
       includeDeleted: includesDeleted,
+      endLogins: restore.logins === 'end',
+      keepLogins: restore.logins === 'keep',
+      chooseLogins: async (problem: string) => {
+        this.#checkQuestion(restore, problem);
+        await command.step();
+        restore.logins = random.chance(0.75) ? random.pick(['end', 'keep', 'keep'] as const) : undefined;
+        return restore.logins;
+      },
       onRegistered,
       warnOfLogouts: (text: string): void => {
-        if (text.includes('has dropped its tombstones')) restore.warnedCutoff = model.oracle.cutoff;
+        if (!includesDeleted && text.includes('has lost the record')) restore.warnedCutoff = model.oracle.cutoff;
       },
       cancellation: () => interrupt.signal,
       ...point,
@@ -224,6 +235,20 @@ export class RestoreWorkload implements Scenario {
     if (!isCommitted) return;
     counts[mode === 'replace' ? 'replacingRestores' : wasEmpty ? 'emptyRestores' : 'mergingRestores'] += 1;
     if (parts.length > 1) counts.chainRestores += 1;
+  }
+
+  /** A backup without logins, and an ordinary restore, need no choice. */
+  #checkQuestion(restore: Restore, problem: string): void {
+    const { model, counts, profile, isTimeInDoubt } = this.#world;
+    const { history, oracle } = model;
+    counts.loginQuestions += 1;
+    // The command reserves a little of the tombstones' time, and the cluster's clock is ahead of its last entry.
+    const isOld = tombstoneRetention.value < tombstoneRetention.defaultValue || isTimeInDoubt;
+    const isInDoubt = RECORD_BOUND in profile.thresholds || restore.backup <= oracle.cutoff;
+    const isLater =
+      mayFollowRestore(history, restore.backup, oracle.restores.values()) || counts.losslessRecoveries > 0;
+    if (model.isLost || ((isOld || isInDoubt || isLater) && mayHoldLogins(history, restore))) return;
+    this.#world.fail(new Violation('an ordinary restore needs no choice', problem));
   }
 
   /** Picks the point to restore: the last backup's end, or a revision or time within the incremental backups. */
@@ -274,6 +299,8 @@ export class RestoreWorkload implements Scenario {
     // `BackupHolds` judges BACKUP_GAP.
     if (isRetryable(failure) || ['OUTCOME_UNKNOWN', 'BACKUP_GAP'].includes(failure.code)) return true;
     if (failure.code === 'CORRUPT' || failure.code === 'INTERNAL') return false;
+    // `#checkQuestion` has judged this refusal.
+    if (message.includes('may have been ended later')) return true;
     if (message.includes('cannot record them all')) return RECORD_BOUND in profile.thresholds;
     if (message.includes('dropped tombstones')) return this.#world.model.oracle.cutoff >= 0;
     const isImpatient = impatient.some((name) => name in profile.thresholds) || isTimeInDoubt;

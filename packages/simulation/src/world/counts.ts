@@ -158,6 +158,10 @@ export function newCounts() {
     restoredPops: 0,
     /** Sessions that existed only in a backup, and were not restored because a client had deleted them. */
     logoutsOfMissingSessions: 0,
+    /** Restores that asked what to do with their logins, and the logins that restores and recoveries ended. */
+    loginQuestions: 0,
+    loginsEndedInRestores: 0,
+    loginsEndedInRecoveries: 0,
     replacingRestores: 0,
     mergingRestores: 0,
     emptyRestores: 0,

@@ -184,6 +184,7 @@ export interface BackupPosition {
 
 export interface RestoreStatusQuery {
   readonly type: 'restore-status';
+  /** From state machine version 11, `last` is `done` with the revision of the last restore, or 0 if there was none. */
   readonly restoreId: string;
   /** Asks for `isInDoubt`. */
   readonly backup?: BackupPosition;
