@@ -40,6 +40,7 @@ export async function checkEndedLogins(
 }
 
 function isLogin({ policies }: SessionMachine, { id, metadata }: ListItem): boolean {
+  if (metadata.user === null && metadata.expiresAt === null && id.endsWith('transition')) return false;
   return metadata.user !== null || loginKeyOf(id) !== undefined || policies.policyOf(id) !== undefined;
 }
 

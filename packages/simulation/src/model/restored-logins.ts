@@ -12,6 +12,7 @@ interface Restore {
 
 /** `maybe`: the cluster's policies have changed while the command ran. */
 export function isLoginIn(history: History, restore: Restore, id: string, session: Session): boolean | 'maybe' {
+  if (session.user === null && session.expiresAt === null && id.endsWith('transition')) return false;
   if (session.user !== null || loginKeyOf(id) !== undefined || policyOf(history.at(restore.backup), id)) return true;
   const covered = new Set<boolean>();
   for (let at = restore.start; at <= history.position; at += 1) covered.add(policyOf(history.at(at), id) !== undefined);
