@@ -25,8 +25,8 @@ const logins: Record<string, (id: string, userLimit: UserLimit, node: Driven) =>
   "scoped token's store": (id, userLimit) => scopedWrite('', login(id, userLimit)),
 };
 
-async function holding(ids: readonly string[]): Promise<Driven> {
-  const node = await openAtVersion(sinceVersion.limitPrefix);
+async function holding(ids: readonly string[], version: number = sinceVersion.limitPrefix): Promise<Driven> {
+  const node = await openAtVersion(version);
   for (const id of ids) node.done(1, store(id, { user }));
   return node;
 }
@@ -134,5 +134,35 @@ describe('a per-user limit with a prefix', () => {
         assert.equal(await node.machine.count({ user, prefix: 'blog:' }), limits.sessionsPerUserMax);
         await audit(node.machine);
       });
+  });
+});
+
+describe("a scoped token's limit without a prefix, for a user whose index another scope has filled", () => {
+  const others = Array.from({ length: limits.sessionsPerUserMax + 1 }, (_, i) => `blog:${i}`);
+  const listing = (id: string, ...ids: string[]): Command =>
+    scopedWrite('shop:', login(id, single('')), [{ user, ids, isComplete: true }]);
+  const regenerate = { type: 'regenerate', id: 'shop:1', newId: 'shop:2' } as const;
+
+  it('is refused for a retry if a listed session has moved', async () => {
+    const node = await holding([...others, 'shop:1'], sinceVersion.exactScopedLimits);
+    node.done(1, regenerate);
+    assert.equal(node.failed(1, listing('shop:new', 'shop:1')).code, 'OVERLOADED');
+    node.done(1, listing('shop:new', 'shop:2'));
+    assert.deepEqual(await idsIn(node, 'shop:'), ['shop:new']);
+  });
+
+  it('counts the logins since its list was made', async () => {
+    const node = await holding(others, sinceVersion.exactScopedLimits);
+    for (const id of ['shop:1', 'shop:2', 'shop:3']) node.done(1, listing(id));
+    assert.deepEqual(await idsIn(node, 'shop:'), ['shop:3']);
+    assert.equal(await node.machine.count({ user, prefix: 'blog:' }), others.length);
+    await audit(node.machine);
+  });
+
+  it('counts neither in the log of an earlier version', async () => {
+    const node = await holding([...others, 'shop:1'], sinceVersion.exactScopedLimits - 1);
+    node.done(1, regenerate);
+    for (const id of ['shop:3', 'shop:4']) node.done(1, listing(id, 'shop:1'));
+    assert.deepEqual(await idsIn(node, 'shop:'), ['shop:2', 'shop:3', 'shop:4']);
   });
 });

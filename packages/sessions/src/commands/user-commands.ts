@@ -49,24 +49,27 @@ export function enforceUserLimit(
   order = context.state.version >= sinceVersion.oldestByTime ? byCreationTime : byRevision,
 ): Reply | undefined {
   if (limit === null || to === null || from === to) return undefined;
-  const sessions = limit.prefix ? sessionsForPrefix(context, to, limit.prefix) : sessionsOf(context, to);
+  const { scope, state } = context;
+  const limitPrefix = limit.prefix ?? '';
+  const exactScope = state.version >= sinceVersion.exactScopedLimits ? scope : undefined;
+  const isListed = limitPrefix !== '' || exactScope !== undefined;
+  const sessions = isListed ? listedSessions(context, to, limitPrefix) : sessionsOf(context, to);
   if (sessions === undefined) return refused(mustList);
   const { ids, untracked } = sessions;
   // The IDs of untracked sessions are unknown, so any of them may have the limit's prefix.
   if (untracked > 0) return refused(tooMany(to, ids.length + untracked));
-  if (limit.prefix || isCounted !== undefined) {
-    const limitPrefix = limit.prefix ?? '';
-    const prefix = context.scope?.prefix.startsWith(limitPrefix) ? context.scope.prefix : limitPrefix;
-    context.admitted?.push({
-      id,
-      user: to,
-      isCounted: (other) => other.startsWith(prefix) && isCounted?.(other) !== false,
-    });
+  if (isListed || isCounted !== undefined) {
+    const prefix = scope?.prefix.startsWith(limitPrefix) ? scope.prefix : limitPrefix;
+    const isWithin = (other: string): boolean =>
+      exactScope === undefined
+        ? other.startsWith(prefix)
+        : other.startsWith(limitPrefix) && isInScope(exactScope, other);
+    context.admitted?.push({ id, user: to, isCounted: (other) => isWithin(other) && isCounted?.(other) !== false });
   }
   // Keep only IDs and ages, because the records together can be large.
   const live: Age[] = [];
   for (const other of ids) {
-    if (!other.startsWith(limit.prefix ?? '') || isCounted?.(other) === false) continue;
+    if (!other.startsWith(limitPrefix) || isCounted?.(other) === false) continue;
     if (context.isAtomic === true) context.work.charge(ATOMIC_LOOKUP_SURCHARGE_BYTES);
     const record = other === id ? undefined : peekLive(context, other);
     if (record !== undefined)
@@ -85,7 +88,7 @@ export function enforceUserLimit(
 }
 
 /**
- * Indexes the sessions that a command has admitted under limits with a prefix or a database, even if the user's index is full. A
+ * Indexes the sessions that a command has admitted under limits with a prefix or a scope, even if the user's index is full. A
  * concurrent login's list lacks them, so that login must find them in the index.
  */
 export function trackAdmitted({ admitted = [], changes, contents }: Context, reply: Reply): void {
@@ -155,13 +158,16 @@ function sessionsOf(
 }
 
 /**
- * Like `sessionsOf`, with the list for a limit's prefix. Undefined if that list is needed, but is missing or outdated: a
- * listed session that is gone may have moved to an ID that is in neither the list nor the index.
+ * Like `sessionsOf`, with the list for a limit's prefix, or for the scope if the prefix is empty. Undefined if that list is needed,
+ * but is missing or outdated: a listed session that is gone may have moved to an ID that is in neither the list nor the index.
  */
-function sessionsForPrefix(context: Context, user: string, prefix: string): UserIndex | undefined {
-  const { applied, contents, prefixLimits } = context;
+function listedSessions(context: Context, user: string, prefix: string): UserIndex | undefined {
+  const { applied, contents, prefixLimits, scope } = context;
   if (!contents.live.userIndexes.hasUntracked(user)) return sessionsOf(context, user);
-  const listed = prefixLimits?.lists.find((each) => each.user === user && each.prefix === prefix);
+  const listed =
+    prefix === ''
+      ? scope?.users.find((each) => each.user === user)
+      : prefixLimits?.lists.find((each) => each.user === user && each.prefix === prefix);
   const isCurrent = listed?.ids.every((id) => applied.peek(id, hashId(id))?.user === user);
   return isCurrent ? sessionsOf(context, user, listed) : undefined;
 }
