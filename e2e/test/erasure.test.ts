@@ -7,6 +7,7 @@ import { useRealNodes } from '../../test-kit/src/real-nodes.ts';
 import { sleep } from '../../test-kit/src/waiting.ts';
 
 const RETENTION_MS = 1_500;
+const DAY_MS = 86_400_000;
 const [USER, DEVICE, ADDRESS] = ['ann-4711', 'Phone-of-Ann', '192.0.2.77'];
 const personal = new RegExp([USER, DEVICE, ADDRESS].join('|'));
 const paths = [
@@ -72,6 +73,31 @@ for (const backend of ['disk', 'memory']) {
           assert.deepEqual(await sources(node, redis), []);
         });
         await withNode(async (node, redis) => assert.deepEqual(await sources(node, redis), []));
+      }));
+
+    it('of the whole history lasts when the history is turned on again', () =>
+      withThresholds({ 'sessions.eventAgeMsMin': 0 }, async () => {
+        const withRetention = async <T>(
+          historyRetentionMs: number,
+          use: (node: EmbeddedNode, redis: Redis) => Promise<T>,
+        ): Promise<T> => {
+          const node = await start('n1', { historyRetentionMs });
+          const redis = new Redis(`redis://${node.redis}`);
+          const result = await use(node, redis).finally(() => redis.disconnect());
+          await stopAll();
+          return result;
+        };
+        const logInAndOut = async (node: EmbeddedNode, redis: Redis): Promise<string[]> => {
+          await redis.call('SESSION.CREATE', 'shop:login:1', USER, '{}', 'PX', 60_000, 'DEVICE', DEVICE);
+          await redis.call('SESSION.END', 'shop:login:1');
+          return sources(node, redis);
+        };
+        const kept = await withRetention(DAY_MS, logInAndOut);
+        for (const name of ['/v1/events', '/v1/history']) assert.ok(kept.includes(name), `${kept}`);
+        assert.deepEqual(await withRetention(0, sources), []);
+        assert.deepEqual(await withRetention(DAY_MS, sources), []);
+        await withRetention(0, logInAndOut);
+        assert.deepEqual(await withRetention(DAY_MS, sources), []);
       }));
   });
 }

@@ -90,9 +90,10 @@ export class SessionMachine {
     const { records, userIndexes } = contents.live;
     this.#records = records;
     this.#lazyRecords = new LazyRecords(records);
-    this.#events = new EventLog(state.revision, events, options.history?.retentionMs);
     const history = new SessionHistory(state, loaded.history, options.history, yieldTurn);
     this.history = history;
+    const erasedRevision = options.history === undefined ? 0 : history.floorRevision;
+    this.#events = new EventLog(state.revision, events, options.history?.retentionMs, erasedRevision);
     const staging = new RestoreStaging(store.tables.system);
     const kept = {
       state,

@@ -189,6 +189,20 @@ describe('the history of ended sessions', () => {
     assert.deepEqual([await endings(node.machine), (await read(node.machine)).sinceMs], [['new deleted'], 11]);
   });
 
+  it('keeps the events from before it was turned off for only an hour, when it is on again', async () => {
+    const long = { ...history, retentionMs: 86_400_000 };
+    const node = await open(long);
+    logInAndOut(node, 10, 'a');
+    await node.machine.flush();
+    const eventsAt = (machine: SessionMachine, nowMs: number) =>
+      machine.events({ revision: 1, order: 0 }, {}, { events: 10, bytes: 1e6 }, nowMs).events.length;
+    assert.equal(eventsAt(await openMachine(node.engine, { history: long }), 7_200_000), 2);
+    await (await openMachine(node.engine, { history: { ...long, retentionMs: 0 } })).flush();
+    const machine = await openMachine(node.engine, { history: long });
+    assert.equal(eventsAt(machine, 3_000_000), 2);
+    assert.throws(() => eventsAt(machine, 7_200_000), { code: 'COMPACTED' });
+  });
+
   it('is erased when it is turned off, but not by a caller that gives no limits', async () => {
     const node = await open();
     logInAndOut(node, 10, 'a');

@@ -64,9 +64,11 @@ export class EventRing {
   }
 
   /** Drops the oldest events while their log time meets the condition. */
-  dropWhile(isOld: (timeMs: number) => boolean): void {
-    for (let page = this.#pages[0]; page !== undefined && isOld(page.timeMsAt(page.dropped)); page = this.#pages[0])
+  dropWhile(isOld: (timeMs: number, revision: number) => boolean): void {
+    for (let page = this.#pages[0]; page !== undefined; page = this.#pages[0]) {
+      if (!isOld(page.timeMsAt(page.dropped), page.cursorAt(page.dropped).revision)) return;
       this.#dropFirst(page);
+    }
   }
 
   /** Loads a stored page, without the events that were dropped before the restart. */

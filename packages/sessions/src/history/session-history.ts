@@ -38,6 +38,8 @@ export interface LocalScan extends Period, ScanResult {}
 export class SessionHistory {
   readonly limits: HistoryLimits;
   readonly isEnabled: boolean;
+  /** Whether the given limits disable it, and not only the lack of any. */
+  readonly isTurnedOff: boolean;
   readonly #state: Pick<MachineState, 'revision' | 'logTimeMs' | 'version'>;
   readonly #yieldTurn: () => Promise<void>;
   /** Oldest first. No two have an ending in common. */
@@ -67,6 +69,7 @@ export class SessionHistory {
     this.#yieldTurn = yieldTurn;
     this.limits = limits ?? stored.limits ?? off;
     this.isEnabled = isEnabledBy(this.limits);
+    this.isTurnedOff = limits !== undefined && !this.isEnabled;
     this.#pages = [...stored.pages];
     this.#obsolete = [...stored.unusable];
     for (const page of stored.pages) this.#sizeBytes += page.sizeBytes + PAGE_OVERHEAD_BYTES;
