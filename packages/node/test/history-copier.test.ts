@@ -80,6 +80,12 @@ describe('the log line that says that the history was copied', () => {
     assert.equal(await reportsWith(newer, newer), 1);
   });
 
+  it('appears once if the node has copied all that the members have before it started', async () => {
+    await joined.history.fillGaps(async (request) => newer.history.batchFor(request));
+    assert.equal(await reportsWith(undefined, newer), 0);
+    assert.equal(await reportsWith(newer, newer), 1);
+  });
+
   it('does not appear while a snapshot replaces the history, because the copy would be lost', async () => {
     joined.history.handOver();
     assert.equal(await reportsWith(oldest, newer), 0);
