@@ -55,6 +55,27 @@ describe('export', () => {
     for (const database of [0, 1, 15]) await assertEqual(database);
   });
 
+  it('counts no access, while it copies or follows', async () => {
+    await holdfast().pipeline().set('text', '1').sadd('set', 'a').rpush('list', 'a').exec();
+    const accesses = async () =>
+      Promise.all(['text', 'set', 'list'].map(async (id) => (await t.client.meta(id))?.accessCount));
+    const before = await accesses();
+    await t.followExport(() => holdfast().set('later', '1'));
+    assert.deepEqual(await redis().mget('text', 'later'), ['1', '1']);
+    assert.deepEqual(await accesses(), before);
+    assert.equal((await t.client.meta('later'))?.accessCount, before[0]);
+  });
+
+  it('reads from a node of 0.11.0, which counts every access', async () => {
+    await holdfast().sadd('set', 'a');
+    const old = t.intercept(async (request) => {
+      if ('noTouch' in request) throw new RequestError({ code: 'VALIDATION', problem: 'malformed' });
+      return request;
+    });
+    await t.followExport(() => holdfast().set('later', '1'), old);
+    await assertEqual();
+  });
+
   it('keeps the remaining time when the clocks differ', async () => {
     await holdfast().set('k', '1', 'EX', 6_000);
     const clusterNowMs = () => (t.client.clusterNowMs() ?? 0) + 1_000_000;

@@ -154,7 +154,7 @@ export class Queries {
     if (record !== undefined && !isLive(record, Math.max(nowMs, machine.logTimeMs))) {
       const found = { ids: [query.id], isAheadOfLog: isLive(record, machine.logTimeMs), nowMs };
       if (!this.#expiries.hold(read, found)) notFound(read, query.id);
-    } else if (readsValue(query) && !read.isCounted && record !== undefined && accesses.isFirstRead(record)) {
+    } else if (countsAccess(query) && !read.isCounted && record !== undefined && accesses.isFirstRead(record)) {
       accesses.count(record, nowMs);
       this.#awaitCounts(read, nowMs);
     } else this.#respondWithSession(read, query, record, nowMs);
@@ -201,7 +201,7 @@ export class Queries {
     }
     // If this read is being rerun, its first run already raised the session's read count. Count it again only if the
     // session shows no reads, for example because it was recreated meanwhile.
-    const mustCount = readsValue(query) && (read.isCounted !== true || accesses.isFirstRead(record));
+    const mustCount = countsAccess(query) && (read.isCounted !== true || accesses.isFirstRead(record));
     if (query.type === 'read-members') {
       if (mustCount) accesses.count(record, nowMs);
       read.target.reply(read.number, 'read-members', memberPage(machine(), record, query));
@@ -226,7 +226,12 @@ export class Queries {
     }
     pacer.spend(sizeBytes);
     if (mustCount) accesses.count(record, nowMs);
-    const metadata = metadataWith(record, accesses.pending(record));
+    const pending = accesses.pending(record);
+    // Clients take the cluster's time from the access time of a `get`, so it is current even if no access is counted.
+    const metadata = metadataWith(
+      record,
+      countsAccess(query) ? pending : { count: pending.count, lastAccessedAt: nowMs },
+    );
     const session: Session = {
       id,
       data: isSkipped ? emptyMap : requireNativeData(record, machine().readPage),
@@ -301,8 +306,8 @@ function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
   return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due' || query.type === 'read-members';
 }
 
-function readsValue({ type }: SessionQuery): boolean {
-  return type === 'get' || type === 'read-members';
+function countsAccess(query: SessionQuery): boolean {
+  return (query.type === 'get' || query.type === 'read-members') && query.noTouch !== true;
 }
 
 /** @param nowMs log time */

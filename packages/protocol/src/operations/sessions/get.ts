@@ -1,5 +1,5 @@
 import { idRequest } from '../../bytes/id-request.ts';
-import { boolean, request, text } from '../../bytes/parts.ts';
+import { boolean, request, text, trailing } from '../../bytes/parts.ts';
 import { checkId } from '../../limits/check-values.ts';
 import { query } from '../definition.ts';
 import { sessionCodec } from '../shared/session-body.ts';
@@ -10,9 +10,22 @@ export interface GetQuery {
   readonly id: string;
   /** Read the node's local copy, which may be outdated. */
   readonly stale: boolean;
+  /** Counts no access, as with Redis's `CLIENT NO-TOUCH`. The response's `lastAccessedAt` is still the time of this read. */
+  readonly noTouch?: boolean | undefined;
   /** Not encoded. If true, a Redis collection is returned as an empty map, without reading its members. */
   readonly skipsCollection?: boolean;
 }
+
+const general = request<Omit<GetQuery, 'skipsCollection'>>('get', {
+  id: text,
+  stale: boolean,
+  noTouch: trailing(boolean),
+});
+const fast = idRequest(
+  general,
+  ({ stale }) => stale,
+  (id, stale): GetQuery | undefined => (typeof stale === 'boolean' ? { type: 'get', id, stale } : undefined),
+);
 
 export const get = query({
   type: 'get',
@@ -20,11 +33,7 @@ export const get = query({
   access: 'read',
   keys: 'named',
   idsOf: ({ id }: GetQuery) => [id],
-  request: idRequest(
-    request<Omit<GetQuery, 'skipsCollection'>>('get', { id: text, stale: boolean }),
-    ({ stale }) => stale,
-    (id, stale): GetQuery | undefined => (typeof stale === 'boolean' ? { type: 'get', id, stale } : undefined),
-  ),
+  request: { ...fast, encode: (read: GetQuery) => (read.noTouch === undefined ? fast : general).encode(read) },
   check: ({ id }) => checkId(id),
   answer: sessionCodec,
   isLinearizable: ({ stale }) => !stale,
