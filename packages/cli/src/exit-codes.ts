@@ -22,7 +22,7 @@ export const exitCodes = {
 export const EXIT_CODES_TEXT = `Exit codes:
   0 ok   1 unexpected   2 usage or validation   3 not found   4 conflict   5 no node answered
   6 no quorum, not ready or no space   7 not authorised   8 timeout, outcome unknown   9 corrupt
-  10 warnings (doctor, delete, --strict), merge declined, token revoked
+  10 warnings (doctor, delete, --strict), key skipped, merge declined, token revoked
   129 terminal closed   130 interrupted   143 terminated`;
 
 /** The `Record` type makes a missing failure code a compile error. */

@@ -48,12 +48,14 @@ describe('import and export against a node', () => {
   const connected = () => Object.assign(new FakeIo(), { connect: async () => t.node.node.client() });
   const url = () => `redis://127.0.0.1:${t.server.port}`;
 
-  it('asks on a terminal before it empties Redis, and only warns a script', async () => {
+  it('asks on a terminal before it empties Redis, and refuses a script', async () => {
     for (const [terminal, flag, expected] of [
       [{ tty: true, typedLine: 'no' }, '', { exitCode: 2, keys: 1, warns: true }],
       [{ tty: true, typedLine: 'delete' }, '', { exitCode: 0, keys: 0, warns: true }],
       [{ tty: true }, ' --allow-mass-delete', { exitCode: 0, keys: 0, warns: false }],
-      [{ tty: false }, '', { exitCode: 0, keys: 0, warns: true }],
+      [{ tty: false }, '', { exitCode: 2, keys: 1, warns: true }],
+      [{ tty: true }, ' --json', { exitCode: 2, keys: 1, warns: true }],
+      [{ tty: false }, ' --allow-mass-delete', { exitCode: 0, keys: 0, warns: false }],
     ] as const) {
       await t.source.set('k', 'v');
       const { exitCode, stderr } = await Object.assign(connected(), terminal).run(`export ${url()} --replace${flag}`);
@@ -119,16 +121,15 @@ describe('import and export against a node', () => {
     assert.match(stdout, /^deletes .*; add .* of disk, because each node remembers a deleted key for 7 days$/m);
   });
 
-  it('exits with 10 under --strict if a key is skipped', async () => {
+  it('exits with 10 if a key is skipped', async () => {
     await t.source.multi().set('k', '1').setrange('large', 9_000_000, 'x').exec();
-    assert.equal((await connected().run(`import ${url()}`)).exitCode, 0);
-    assert.equal((await connected().run(`import ${url()} --strict --prefix k`)).exitCode, 0);
-    const imported = await connected().run(`import ${url()} --strict`);
+    assert.equal((await connected().run(`import ${url()} --prefix k`)).exitCode, 0);
+    const imported = await connected().run(`import ${url()}`);
     assert.equal(imported.exitCode, 10);
     assert.match(imported.stderr, /not taken, larger than 8 MiB: 1 \(large\)/);
 
     await t.client.store('empty', []);
-    const exported = await connected().run(`export ${url()} --strict --replace`);
+    const exported = await connected().run(`export ${url()} --replace`);
     assert.equal(exported.exitCode, 10);
     assert.match(exported.stdout, /^copied\t1\n.*\ncutover\tnot safe: some sessions were skipped\n$/s);
     assert.match(exported.stderr, /skipped, empty object or array: 1 \(empty\)/);

@@ -27,6 +27,7 @@ interface ExportFlags extends MigrationFlags {
   readonly allowMassDelete?: true;
 }
 
+const MASS_DELETION_HINT = 'check that --node names the right cluster; if so, add --allow-mass-delete';
 const FORMS = 'use holdfast export redis://HOST:PORT, or holdfast export --json > FILE';
 
 export function exportCommand(io: Io): Command {
@@ -41,8 +42,8 @@ export function exportCommand(io: Io): Command {
     .option('--follow', FOLLOW_HELP)
     .option('--replace', 'export even if Redis holds data; its other keys in the selection are deleted')
     .option('--replace-streams', 'with --replace, also overwrite and delete streams, such as those of job queues')
-    .option('--allow-mass-delete', 'do not ask or warn if --replace deletes most keys of Redis')
-    .option('--strict', 'exit with 10 unless the copy is complete and the cutover is safe');
+    .option('--allow-mass-delete', 'let --replace delete most keys of Redis without a confirmation')
+    .option('--strict', 'exit with 10 unless the cutover is safe, and not only if a key is skipped');
   return withTlsOptions(command).action((url: string | undefined, flags: ExportFlags) =>
     url === undefined ? exportJson(io, flags) : exportToRedis(io, url, flags),
   );
@@ -85,21 +86,22 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
       replace,
       replaceStreams,
       allowMassDelete,
-      confirm: mayPrompt ? prompt : undefined,
+      confirm: mayPrompt ? prompt : refuseMassDeletion,
     };
     const report = await migration.run((options) => runExport(client, { ...options, ...settings }));
     print(output, report);
-    migration.exit(report.obstacles.length === 0);
+    migration.exit(report.skipped, report.obstacles);
   });
 }
 
 async function confirmDeletion(io: Io): Promise<void> {
   io.stderr.write('Type "delete" to continue: ');
   if ((await io.stdin.readLine()).trim() === 'delete') return;
-  throw usageError(
-    'the export was not confirmed; nothing was changed',
-    'check that --node names the right cluster; if so, add --allow-mass-delete',
-  );
+  throw usageError('the export was not confirmed; nothing was changed', MASS_DELETION_HINT);
+}
+
+async function refuseMassDeletion(massDeletion: string | undefined): Promise<void> {
+  if (massDeletion !== undefined) throw usageError(`${massDeletion}; nothing was changed`, MASS_DELETION_HINT);
 }
 
 function print(output: Output, report: ExportReport): void {

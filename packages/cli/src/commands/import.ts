@@ -44,7 +44,7 @@ export function importCommand(io: Io): Command {
     )
     .option('--again', 'import even though an application already uses the keys in the cluster')
     .option('--allow-mass-delete', 'delete imported keys even if Redis has lost most of them')
-    .option('--strict', 'exit with 10 if a key or a deletion is skipped; with --check, on any doubt about the fit');
+    .option('--strict', 'with --check, exit with 10 on any doubt about the fit');
   return withTlsOptions(command).action((url: string, flags: ImportFlags) => importRedis(io, url, flags));
 }
 
@@ -68,7 +68,7 @@ async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<voi
       runImport(client, { ...options, source, sourceName, again, allowMassDelete }),
     );
     print(output, report);
-    migration.exit(report.skipped.length === 0);
+    migration.exit(report.skipped);
   });
 }
 

@@ -89,8 +89,9 @@ export class Migration {
   }
 
   /** Sets the exit code, after the report is printed. */
-  exit(isComplete: boolean): void {
-    if (this.#flags.strict === true && !isComplete) throw new ExitWith(exitCodes.needsAttention);
+  exit(skipped: readonly NotedKeys[], obstacles: readonly string[] = []): void {
+    if (skipped.length > 0 || (this.#flags.strict === true && obstacles.length > 0))
+      throw new ExitWith(exitCodes.needsAttention);
     if (this.#stopped !== undefined) exitAfter(this.#stopped);
   }
 
