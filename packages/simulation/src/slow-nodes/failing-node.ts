@@ -17,8 +17,10 @@ const FOLLOW_MS = 1_200;
 const REQUESTS_PER_SECOND = 12;
 /** A CPU time slice in which a process can handle its queued input, but hardly complete a round trip. */
 const TURN_MS = 1;
+/** Behind a leader with this round trip, contended writes can time out. docs/reference/limits.md states that limit. */
+const DISTANT_LEADER_MS = 800;
 
-type Failure = (target: Target, machine: Machine) => () => void;
+type Failure = (target: Target, machine: Machine, clients: TimedClients) => () => void;
 
 const starve: Failure = ({ world }, machine) => {
   const { nemesis } = world.random;
@@ -44,6 +46,15 @@ const degrade: Failure = ({ world }, machine) => {
     machine.incarnation?.resume();
   };
 };
+const moveAway: Failure = ({ world, cluster }, machine, clients) => {
+  const roundTripMs = world.random.nemesis.between(50, 1_000);
+  clients.allowsUnknownIncrements = machine === cluster.leader?.machine && roundTripMs >= DISTANT_LEADER_MS;
+  const end = slowDown(world, machine, distance(world, roundTripMs));
+  return () => {
+    clients.allowsUnknownIncrements = false;
+    end();
+  };
+};
 const lose: Failure = (target, machine) =>
   breakMachine(target, machine, target.world.random.nemesis.pick(failureModes));
 
@@ -52,7 +63,7 @@ const failures: readonly Failure[] = [
   lose,
   lose,
   ({ world }, machine) => slowDown(world, machine, throttledDisk(world, world.random.nemesis.between(20, 3_000))),
-  ({ world }, machine) => slowDown(world, machine, distance(world, world.random.nemesis.between(50, 1_000))),
+  moveAway,
   (_, machine) => {
     const stopped = machine.stop();
     return () => void stopped.then(() => machine.start());
@@ -87,7 +98,7 @@ async function hide(target: Target, clients: TimedClients, machine: Machine, fai
   await new Promise((resolve) => world.triggers.wait('write', 300, resolve));
   await scheduler.sleep(world.random.nemesis.between(0, 3));
   world.trace.line('nemesis', () => `${machine.who} fails`);
-  const end = failure(target, machine);
+  const end = failure(target, machine, clients);
   const [timings] = await Promise.all([
     runs,
     scheduler.sleep(world.random.nemesis.between(0, 1_500)).then(checkWaiters),
@@ -107,7 +118,8 @@ async function hide(target: Target, clients: TimedClients, machine: Machine, fai
 }
 
 function checkDurations(timings: readonly Timing[]): void {
-  for (const { kind, sentAtMs, tookMs } of timings) {
+  for (const { kind, sentAtMs, tookMs, isUnknown } of timings) {
+    if (isUnknown) continue;
     const request = `a ${kind} from ${Math.round(sentAtMs)} ms takes ${Math.round(tookMs)} ms`;
     if (tookMs > REQUEST_MS_MAX) throw new Violation('a minority fails no request', request);
     const later = timings.filter(

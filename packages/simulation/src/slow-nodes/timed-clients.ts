@@ -4,7 +4,7 @@ import type { Machine } from '../cluster/machine.ts';
 import { asViolation, Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
 import { ProxyMachine } from '../proxies/proxy-machine.ts';
-import type { Resp, RespClient } from '../redis/resp-client.ts';
+import { isUnknownOutcome, type Resp, type RespClient } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
 import { ClientProcess } from '../workload/native-client.ts';
 import type { World } from '../world/world.ts';
@@ -19,16 +19,21 @@ export interface Timing {
   readonly kind: RequestKind;
   readonly sentAtMs: number;
   readonly tookMs: number;
+  /** It ended with an unknown outcome, while that was allowed. */
+  readonly isUnknown: boolean;
 }
 
 /** Sends requests through a native client and a proxy, without waiting for earlier replies. No request may fail. */
 export class TimedClients {
+  /** The only exception: while this is set, the increments, which contend for one key, may end with an unknown outcome. */
+  allowsUnknownIncrements = false;
   readonly #world: World;
   readonly #native: ClientProcess;
   readonly #proxy: ProxyMachine;
   /** Idle Redis connections. Each command takes its own, so that none waits behind another. */
   readonly #idle: RespClient[] = [];
   #increments = 0;
+  #unknownIncrements = 0;
   #nativeWrites = 0;
 
   /** @param first the only node that the client and the proxy know initially */
@@ -91,8 +96,9 @@ export class TimedClients {
   /** Stops the clients, after checking that changing nodes has not lost or repeated an increment. */
   async close(): Promise<void> {
     const count = Number(await this.#send('GETDEL', REDIS_KEY));
-    if (count !== this.#increments)
-      throw new Violation('commands once', `${this.#increments} increments through a proxy count ${count}`);
+    const [sent, unknown] = [this.#increments, this.#unknownIncrements];
+    if (!(count >= sent - unknown && count <= sent))
+      throw new Violation('commands once', `${sent} increments through a proxy, ${unknown} unknown, count ${count}`);
     this.#native.close();
     await this.#proxy.stop();
   }
@@ -100,10 +106,10 @@ export class TimedClients {
   async #time(kind: RequestKind): Promise<Timing> {
     const { scheduler, trace } = this.#world;
     const sentAtMs = scheduler.nowMs;
-    await this.#request(kind).catch((error) => this.#world.fail(asViolation(error)));
+    const reply = await this.#request(kind).catch((error) => this.#world.fail(asViolation(error)));
     const tookMs = scheduler.nowMs - sentAtMs;
     trace.line('timed', () => `a ${kind} took ${tookMs.toFixed(1)} ms`);
-    return { kind, sentAtMs, tookMs };
+    return { kind, sentAtMs, tookMs, isUnknown: reply instanceof Error };
   }
 
   #request(kind: RequestKind): Promise<unknown> {
@@ -129,7 +135,9 @@ export class TimedClients {
   async #send(name: string, ...args: string[]): Promise<unknown> {
     const redis = this.#idle.pop() ?? connectRedis(this.#proxy);
     const reply = await redis.send(name, ...args);
-    if (reply === undefined || reply instanceof Error) throw failed(name, reply?.message ?? 'a closed connection');
+    if (name === 'INCR' && this.allowsUnknownIncrements && reply instanceof Error && isUnknownOutcome(reply))
+      this.#unknownIncrements += 1;
+    else if (reply === undefined || reply instanceof Error) throw failed(name, reply?.message ?? 'a closed connection');
     this.#idle.push(redis);
     return reply;
   }
