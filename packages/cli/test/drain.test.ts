@@ -79,7 +79,9 @@ describe('drain', () => {
 
   it('does not approve the unattended restart of a node that could not start again', async () => {
     const io = cluster(node('n1', 'leader'), node('n2', 'follower'), node('n3', 'follower'));
-    const overview = { verdict: { findings: [{ code: 'reload-failed', text: 'n2 cannot reload its key file' }] } };
+    const overview = {
+      verdict: { findings: [{ code: 'reload-failed', nodeId: 8, text: 'n2 cannot reload its key file' }] },
+    };
     io.overview = () => overview as unknown as Overview;
     const { exitCode, stderr } = await io.run('drain n2 --wait');
     assert.equal(exitCode, 2);
