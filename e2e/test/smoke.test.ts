@@ -6,8 +6,8 @@ import { runProgram } from '../src/program.ts';
 import { EXIT_SKIPPED } from '../src/stress-tests/criteria.ts';
 
 const prove = [process.execPath, ...process.execArgv, fileURLToPath(new URL('../src/prove.ts', import.meta.url))];
-/** These check that no logout is undone. The release check runs the others. */
-const names = ['late-writes', 'short-pauses', 'tombstones'];
+/** These check that no logout is undone, and that nothing is lost or applied twice. The release check runs the others. */
+const names = ['late-writes', 'short-pauses', 'tombstones', 'overload', 'messages', 'expiries'];
 
 describe('the smoke mode of the stress test', function () {
   this.timeout(600_000);

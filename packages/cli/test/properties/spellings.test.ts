@@ -1,4 +1,3 @@
-// Tier: release
 /** Each option that names a file gives the same result in every ordinary spelling of it, or names the cause. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
