@@ -36,8 +36,9 @@ export async function findDoubts(
   const spellings = [...new Set([...devices.similarUsers, ...seen])];
   const userless = users.length < items.length ? 'some' : sample?.cursor === null ? 'none' : 'unknown';
   // The logins of an application with login records do not depend on its other keys.
-  const own = (devices.items.length > 0 ? devices.items : endings).flatMap(({ db, application }) =>
-    db === null ? [] : [application === null ? undefined : idIn(db, recordsPrefixOf(application))],
+  const known = devices.items.length > 0 ? devices.items : endings.filter(({ application }) => application !== null);
+  const own = known.map(({ db, application }) =>
+    application === null ? undefined : idIn(db ?? 0, recordsPrefixOf(application)),
   );
   const sampled = items.filter(({ metadata }) => metadata.user !== null).map(({ id }) => loginRecordOf(id)?.idPrefix);
   const logins = own.length > 0 ? own : sampled;

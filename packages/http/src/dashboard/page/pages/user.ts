@@ -200,7 +200,7 @@ function nameNotes(search: UserSearch, spellings: readonly string[]): readonly C
       after,
     );
   const plain = plainName(search.user);
-  const isOdd = plain !== search.user && plain !== '' && !spellings.includes(plain);
+  const isOdd = plain !== search.user && plain !== '' && spellings.length === 0;
   return [
     ...spellings.map((user) => note('The user ', user, ` has sessions, and ${SIMILAR_USERS_DIFFER}.`)),
     isOdd &&
