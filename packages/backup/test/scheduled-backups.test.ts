@@ -363,20 +363,19 @@ describe('scheduled backups', () => {
       const requested = new Promise<void>((resolve) => {
         onRequested = resolve;
       });
-      let close = () => {};
+      const pending: ((error: Error) => void)[] = [];
+      const close = async () => {
+        for (const reject of pending) reject(new Error('the client is closed'));
+      };
       const { client } = cluster;
       const execute = (request: { readonly type: string }) => {
         if (request.type !== 'backup-read') return client.execute(request as never);
         onRequested();
-        return new Promise<never>((_, reject) => {
-          close = () => reject(new Error('the client is closed'));
-        });
+        return new Promise<never>((_, reject) => pending.push(reject));
       };
-      begin({ ...client, execute: execute as BackupClient['execute'], close: async () => close() });
+      begin({ ...client, execute: execute as BackupClient['execute'], close });
       await requested;
       await schedule.stop();
-      // On a slow disk, the aborted backup outlasts the wait in `stop`.
-      while (states.at(-1) === 'null running') await setTimeout(10);
       assert.equal(states.at(-1), 'null well');
       assert.deepEqual(await kinds(), [[]]);
     });
