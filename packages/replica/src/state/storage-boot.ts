@@ -137,7 +137,7 @@ async function openState(
   const { backend } = record;
   const engineOptions = { backend, directory: directory.engineDirectory, compression, sealing: encryption, yieldTurn };
   if (isStored(engineOptions)) await settleConversion(ports, engineOptions);
-  const kept = await openExisting(ports, engineOptions, log, options);
+  const kept = await openExisting(ports, engineOptions, log, snapshotFiles, options);
   return kept ?? rebuild(ports, engineOptions, log, snapshotFiles, options);
 }
 
@@ -256,6 +256,7 @@ async function openExisting(
   ports: StorageBootPorts,
   engineOptions: EngineOptions,
   log: Log,
+  snapshotFiles: SnapshotFiles,
   options: SessionMachineOptions,
 ): Promise<OpenedState | undefined> {
   const { directory, report = () => {} } = ports;
@@ -267,6 +268,11 @@ async function openExisting(
   let engine: Engine | undefined;
   try {
     engine = await (ports.openEngine ?? openEngine)(engineOptions);
+    // The memory engine starts from its snapshot file even if the log alone would do, which would replay an erased history.
+    if (engine.kind === 'memory' && coveredByLog(snapshotFiles, log).length > 0) {
+      await engine.close();
+      return undefined;
+    }
     const isConverted = hasRowLayout(engine);
     if (isConverted) engine = await openConverted(ports, engine, engineOptions, options);
     const machine = await SessionMachine.open(engine, options);
