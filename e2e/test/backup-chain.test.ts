@@ -42,7 +42,7 @@ describe('a backup chain', function () {
       '--to-revision 0',
       '--at 2001-01-01',
       '--at 2999-01-01',
-      '--at 9 --to-revision 1',
+      '--at 2001-01-01 --to-revision 1',
     ]) {
       const failure = await commandFailure(['restore', dir, '--node', node, '--replace', '--yes', ...flags.split(' ')]);
       assert.deepEqual([failure.exit, failure.code], [2, 'VALIDATION'], flags);

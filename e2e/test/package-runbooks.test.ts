@@ -90,6 +90,6 @@ describe('the runbooks, with an application that has a login package', function 
     const account = await bare.register();
     await bare.logIn(account);
     assert.equal((await doctorsTips()).length, 1);
-    assert.match((await run(`holdfast delete --user ${account.id}`)).stderr, /some sessions have no user/);
+    assert.match((await run(`! holdfast delete --user ${account.id}`)).stderr, /some sessions have no user/);
   });
 });

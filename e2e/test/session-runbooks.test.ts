@@ -9,6 +9,7 @@ import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
 import { WebSocket } from 'ws';
 import { sleep, until } from '../../test-kit/src/waiting.ts';
+import { keysWithoutMarkers } from '../../test-kit/src/without-markers.ts';
 import { ClusterProcess, command, type NodeProcess } from '../src/cluster-process.ts';
 import { Program, runProgram } from '../src/program.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
@@ -68,11 +69,16 @@ describe("the runbooks for users' sessions", function () {
         redis = new Redis(url).on('error', () => {});
         await root.execute({ type: 'set-policy', pattern: 'shop:sess:*', db, stayDeletedMs: 3_600_000 });
       });
-      beforeEach(() => redis.flushdb());
+      beforeEach(() => redis.flushall());
       after(() => redis?.disconnect());
 
       /** @param time replaces the time in the page's commands */
-      async function run(name: string, time = '', tokenFile = 'on-call'): Promise<{ stdout: string; stderr: string }> {
+      async function run(
+        name: string,
+        time = '',
+        tokenFile = 'on-call',
+        exitCode = 0,
+      ): Promise<{ stdout: string; stderr: string }> {
         const script = (blocks.get(name) ?? assert.fail(name))
           .replaceAll('--db 5', `--db ${db}`)
           .replace('--not-by shop', `--not-by shop${db}`)
@@ -81,7 +87,7 @@ describe("the runbooks for users' sessions", function () {
         const holdfast = `holdfast() { '${process.execPath}' '${command}' "$@" --timeout 1m; }`;
         const env = { ...process.env, HOLDFAST_NODE: node.address, HOLDFAST_TOKEN_FILE: tokenFile };
         const result = await runProgram(['sh', '-ec', `${holdfast}\n${script}`], { cwd: cluster.directory, env });
-        assert.equal(result.code, 0, result.stderr);
+        assert.equal(result.code, exitCode, result.stderr);
         return result;
       }
 
@@ -111,13 +117,13 @@ describe("the runbooks for users' sessions", function () {
         const bystander = await logIn('43', 'session');
         await logIn('42', 'session');
         await logIn('42', 'Firefox on Windows');
-        const { stdout, stderr } = await run('stolen');
+        const { stdout, stderr } = await run('stolen', '', 'on-call', 10);
         assert.match(stdout, /device:Firefox on Windows.*\n2\n$/s);
         assert.match(stderr, /may still be logged in/);
         await logIn('42');
         assert.equal((await run('stolen-again')).stdout, '1\n');
         assert.equal((await run('stolen-idle', usersAreSetSince)).stdout, '1\n');
-        assert.deepEqual(await redis.keys('*'), [bystander]);
+        assert.deepEqual(await keysWithoutMarkers(redis), [bystander]);
       });
 
       it('end the sessions from before a leak, count the remaining users, and spare the queue', async () => {
@@ -127,7 +133,7 @@ describe("the runbooks for users' sessions", function () {
         const kept = ['shop:queue', await logIn('2', 'session'), await logIn('2'), await logIn('3', 'session')];
         await redis.set(old[0] ?? '', 'saved later', 'EX', 600);
         assert.equal((await run('leaked-sessions', time)).stdout, '2\n2\n');
-        assert.deepEqual((await redis.keys('*')).sort(), kept.sort());
+        assert.deepEqual(await keysWithoutMarkers(redis), kept.sort());
         assert.equal((await run('users')).stdout, '2\n2\n');
       });
 
@@ -141,7 +147,7 @@ describe("the runbooks for users' sessions", function () {
         writeFileSync(join(cluster.directory, 'node.log'), node.stderr);
         const audit = (await run('audit')).stdout;
         assert.match(audit, line);
-        assert.doesNotMatch(audit + stdout, /shop:|[0-9a-f]{31}/);
+        assert.doesNotMatch(audit + stdout, /shop:\w|[0-9a-f]{31}/);
       });
 
       it("spot a stolen cookie, let a helpdesk end that device, and list the operators' endings", async () => {

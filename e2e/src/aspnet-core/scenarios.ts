@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { CookieJar } from '../applications/site.ts';
+import { holdfast } from '../cluster-process.ts';
 import { Holdfast } from '../logouts/stores.ts';
 import { print } from '../stress-tests/output.ts';
 import { build, Instance, policyLine } from './application.ts';
@@ -71,7 +72,9 @@ async function checkUsers(store: Holdfast, withUsers: Instance, without: Instanc
   assert.deepEqual(await users(), ['42', null, null, '43']);
   await withUsers.site.logIn(laptop, '42');
   assert.deepEqual(await users(), ['42', '42', null, '43']);
-  await store.cluster.run('delete', '--user', '42');
+  // Tickets that the instances without the recipe have stored have no user.
+  const { code, stderr } = await holdfast(['delete', '--user', '42', '--node', store.cluster.addresses.join()]);
+  assert.ok(code === 0 || (code === 10 && stderr.includes('some sessions have no user')), stderr);
   assert.deepEqual(await users(), [null, null, null, '43']);
   print("a user's other devices, and then all devices, are logged out");
 }

@@ -101,7 +101,12 @@ export class Site implements AsyncDisposable {
     return key;
   }
 
-  /** Sends what `holdfast delete --user` sends. */
+  /** Runs `holdfast delete --user`. Other applications in the cluster have users with the same IDs, and sessions without a user. */
+  async deleteByCommand(user: string, prefix = this.prefix): Promise<void> {
+    await this.servers.store.cluster.run('delete', '--user', user, '--prefix', prefix);
+  }
+
+  /** Like `holdfast delete --user` with `--all`, but faster. */
   async deleteUser({ id }: Account): Promise<void> {
     await this.servers.store.client.deleteByUser(id);
   }

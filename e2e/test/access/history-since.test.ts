@@ -1,6 +1,9 @@
 /** The history of all users, over the native protocol, over HTTP and by the command. */
 import assert from 'node:assert/strict';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import type { HistoryItem, HistorySinceOptions } from '../../../packages/client/src/index.ts';
+import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { inParallel, sleep } from '../../../test-kit/src/waiting.ts';
 import { holdfast } from '../../src/cluster-process.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
@@ -79,8 +82,19 @@ describe('the history of all users', function () {
   });
 
   it('is listed by the command across pages, with a warning if it is younger than the week', async () => {
+    await using scratch = await temporaryDirectory();
+    const tokenFile = join(scratch.path, 'token');
+    await writeFile(tokenFile, cluster.rootSecret, { mode: 0o600 });
     const run = (line: string) =>
-      holdfast([...line.split(' '), '--node', cluster.nodes[0]?.address ?? '', '--timeout', '1m']);
+      holdfast([
+        ...line.split(' '),
+        '--node',
+        cluster.nodes[0]?.address ?? '',
+        '--timeout',
+        '1m',
+        '--token-file',
+        tokenFile,
+      ]);
     const { stdout, stderr } = await run('history --since 7d --not-by shop,blog');
     assert.match(stdout, /^\S+Z\tann\S{2,}\trevoked\talice\tticket 1\t\t0\t\n$/);
     assert.match(stderr, /^warning: the history is complete only since \S+.*\n$/);

@@ -130,7 +130,7 @@ describe('the token and the reason of an ending', function () {
         description,
       );
     }
-    assert.match((await runCommand('history', '--user', third.user)).stdout, /ended by root: "logout"/);
+    assert.match((await runCommand('history', '--user', third.user)).stdout, /ended by root: 'logout'/);
   });
 
   it('refuse a bad reason before anything is deleted', async () => {

@@ -1,5 +1,5 @@
 /** The times in a filter, from how people write them to the clock of the cluster. */
-import { checkWrittenTime, invalid, type ListFilter } from '@holdfast/protocol';
+import { invalid, type ListFilter } from '@holdfast/protocol';
 import { parseDurationMs, parseTimeMs } from './parse-units.ts';
 
 const timeNames = [
@@ -20,16 +20,14 @@ export type FilterTimes = { readonly [Name in TimeName]?: FilterTime };
  * Parses the value of a condition. Only `createdAfter` and `accessedAfter` take a duration: in the other direction,
  * somebody who means six months by `6m` would delete nearly everything.
  * @param what the name to use in errors, such as `--created-before`
- * @throws {RequestError} VALIDATION, in a deletion also for a number that is no plausible time
+ * @throws {RequestError} VALIDATION
  */
-export function parseFilterTime(text: string, name: TimeName, what: string, isDeletion: boolean): FilterTime {
+export function parseFilterTime(text: string, name: TimeName, what: string): FilterTime {
   if (/^[\d.]+(us|ms|[smhd])/.test(text)) {
     if (name === 'createdAfter' || name === 'accessedAfter') return { agoMs: parseDurationMs(text, what) };
     throw invalid(`${what} takes a point in time, not a duration`, 'write it as 2026-11-23T06:20:00Z');
   }
-  const timeMs = parseTimeMs(text, what);
-  if (isDeletion && /^\d+$/.test(text)) checkWrittenTime(text, what);
-  return timeMs;
+  return parseTimeMs(text, what);
 }
 
 export function hasTimes(filter: FilterTimes): boolean {

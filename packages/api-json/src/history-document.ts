@@ -17,7 +17,7 @@ export function historySinceDocument(user: string | undefined, history: RecentHi
   return { ...historyDocument(user ?? null, history, wallOffsetMs), complete: history.isComplete };
 }
 
-function historyItemDocument(item: HistoryItem, wallOffsetMs: number): object {
+export function historyItemDocument(item: HistoryItem, wallOffsetMs: number): object {
   const { cause, by, reason, user, device, addresses, db, application = null } = item;
   return {
     endedAt: timeOf(item.endedAt, wallOffsetMs),

@@ -2,7 +2,7 @@
 export * from './documents.ts';
 export { describeEnding } from './ending-description.ts';
 export * from './filter-times.ts';
-export { historyDocument, historySinceDocument } from './history-document.ts';
+export { historyDocument, historyItemDocument, historySinceDocument } from './history-document.ts';
 export { membersDocument, readMembersDocument } from './members-document.ts';
 export * from './parse-units.ts';
 export { readJson } from './read-json.ts';

@@ -1,8 +1,10 @@
 /** Parses the durations, sizes and times in options and query parameters. */
 import { durationUnits } from '@holdfast/base';
-import { excerpt, invalid } from '@holdfast/protocol';
+import { checkWrittenTime, excerpt, invalid } from '@holdfast/protocol';
 
 const durationPart = /(\d{1,15}(?:\.\d{1,6})?)(us|ms|s|m|h|d)/g;
+const isoTime =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:[.,]\d{1,9})?)?)(?: ?(?:Z|UTC|([+-]\d\d)(?::?(\d\d))?))?)?$/;
 const unitsMs: Readonly<Record<string, number>> = { us: 0.001, ...durationUnits };
 
 /**
@@ -46,15 +48,18 @@ function rounded(value: number): number | undefined {
 }
 
 /**
- * Parses a point in time: ISO-8601 (UTC if it has no zone), or milliseconds since 1970.
+ * Parses a point in time: ISO-8601 (UTC if it has no zone), also as `date` and PostgreSQL print it, or milliseconds since 1970.
  * @param what the name to use in errors, such as `--created-before`
- * @throws {RequestError} VALIDATION
+ * @throws {RequestError} VALIDATION, also for a number that is no plausible time
  */
 export function parseTimeMs(text: string, what: string): number {
-  if (/^\d{1,15}$/.test(text)) return Number(text);
-  const iso = /^\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d{1,9})?)?(Z|[+-]\d\d:\d\d)?)?$/.exec(text);
-  const zoned = iso !== null && iso[1] !== undefined && iso[4] === undefined ? `${text}Z` : text;
-  const timeMs = iso !== null && isCalendarDay(text.slice(0, 10)) ? Date.parse(zoned.replace(' ', 'T')) : Number.NaN;
+  if (/^\d{1,15}$/.test(text)) {
+    checkWrittenTime(text, what);
+    return Number(text);
+  }
+  const [, day, clock = '00:00', hours = '+00', minutes = '00'] = isoTime.exec(text) ?? [];
+  const isValid = day !== undefined && isCalendarDay(day);
+  const timeMs = isValid ? Date.parse(`${day}T${clock.replace(',', '.')}${hours}:${minutes}`) : Number.NaN;
   if (Number.isSafeInteger(timeMs) && timeMs >= 0) return timeMs;
   throw invalid(`${what} ${text} is not a time`, 'write it as 2026-11-23T06:20:00Z, or as milliseconds since 1970');
 }

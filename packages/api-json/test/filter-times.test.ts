@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { inLogTime, parseFilterTime } from '../src/filter-times.ts';
 
-const inDeletion = (text: string) => parseFilterTime(text, 'createdBefore', 'the time', true);
+const parse = (text: string) => parseFilterTime(text, 'createdBefore', 'the time');
 
-describe('a time in a deletion', () => {
+describe('a time in a filter', () => {
   it('is refused if it is a date without separators, in any order and with any precision', () => {
     for (let timeMs = Date.UTC(2020, 0, 1); timeMs < Date.UTC(2040, 0, 1); timeMs += 5 * 86_400_000 + 3_661_000) {
       const [year = '', month, day, ...clock] = new Date(timeMs).toISOString().slice(0, 19).split(/\D/);
@@ -15,7 +15,7 @@ describe('a time in a deletion', () => {
         `${year.slice(2)}${month}${day}`,
       ]) {
         for (const text of [0, 1, 2, 3].map((parts) => date + clock.slice(0, parts).join('')))
-          assert.throws(() => inDeletion(text), /counts as milliseconds since 1970, which is \d{4}-/, text);
+          assert.throws(() => parse(text), /counts as milliseconds since 1970, which is \d{4}-/, text);
       }
     }
   });
@@ -30,7 +30,7 @@ describe('a time in a deletion', () => {
       '1798955341123456',
       '1798955341.5',
     ])
-      assert.throws(() => inDeletion(text), { code: 'VALIDATION' }, text);
+      assert.throws(() => parse(text), { code: 'VALIDATION' }, text);
   });
 
   it('is accepted in milliseconds, and in the forms that mean "always"', () => {
@@ -46,11 +46,16 @@ describe('a time in a deletion', () => {
       '9999-12-31T00:00+05:30',
       '9999-12-31T23:59:59-08:00',
     ];
-    for (const timeMs of [...always, ...dates.map(Date.parse)]) assert.equal(inDeletion(`${timeMs}`), timeMs);
+    for (const timeMs of [...always, ...dates.map(Date.parse)]) assert.equal(parse(`${timeMs}`), timeMs);
   });
 
-  it('is not checked in a list or a count', () => {
-    assert.equal(parseFilterTime('1000', 'createdBefore', 'the time', false), 1_000);
+  it('may have its zone as date and PostgreSQL print it', () => {
+    for (const zone of ['+01:00', '+0100', '+01', ' +0100', ',000000000+01:00', '.000000+01'])
+      assert.equal(parse(`2026-11-23 07:20:00${zone}`), Date.UTC(2026, 10, 23, 6, 20), zone);
+    for (const time of ['06:20 UTC', '06:20Z', '06:20', '00:50-0530'])
+      assert.equal(parse(`2026-11-23T${time}`), Date.UTC(2026, 10, 23, 6, 20), time);
+    for (const zone of ['+1', '+010', '+01:', '+2500', ' 01:00', ' CET'])
+      assert.throws(() => parse(`2026-11-23T07:20:00${zone}`), /is not a time/, zone);
   });
 
   it("is converted to the cluster's clock, on which 0 remains the beginning", () => {

@@ -1,12 +1,10 @@
 /** Finds the sessions of Better Auth that a deletion by user has missed. */
 import { decodeStored, isRequestError, type ListItem, locate } from '@holdfast/protocol';
-import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 
 /** These bound the requests: for so many applications, and in each for so many entries of the user's list. */
 const PREFIXES_MAX = 16;
 const ENTRIES_MAX = 100;
-const call = { timeoutMs: ADVICE_TIMEOUT_MS };
 
 const keyOfUser = /^(.*?)(?:active-sessions-|revoked-sessions-before-)/s;
 /** What follows the prefix in a session's key. */
@@ -50,13 +48,13 @@ async function listedSessions(client: SessionClient, prefix: string, user: strin
   const tokens = await listedTokens(client, `${prefix}active-sessions-${user}`);
   // Unlike `get`, a listing does not count as an access.
   const find = (each: string) =>
-    client.execute<'list'>({ type: 'list', filter: { prefix: prefix + each }, limit: 1, cursor: null }, call);
+    client.execute<'list'>({ type: 'list', filter: { prefix: prefix + each }, limit: 1, cursor: null });
   return (await Promise.all(tokens.slice(-ENTRIES_MAX).map(find))).flatMap(({ items }) => items);
 }
 
 async function listedTokens(client: SessionClient, id: string): Promise<string[]> {
   try {
-    const { data } = await client.execute<'get'>({ type: 'get', id, stale: false }, call);
+    const { data } = await client.execute<'get'>({ type: 'get', id, stale: false });
     return JSON.parse(String(decodeStored(data))).map((entry: { token: string }) => entry.token);
   } catch (error) {
     // The list may be missing, or be another library's value.

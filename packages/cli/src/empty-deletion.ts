@@ -2,18 +2,26 @@
 
 import { formatTime } from '@holdfast/base';
 import { Selection } from '@holdfast/client/internal';
-import { DATABASES_MAX, isRequestError, type ListFilter, type ListItem, locate } from '@holdfast/protocol';
-import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
+import {
+  DATABASES_MAX,
+  type HistoryItem,
+  isRequestError,
+  type ListFilter,
+  type ListItem,
+  locate,
+} from '@holdfast/protocol';
+import { ADVICE_TIMEOUT_MS, type Databases } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 import { definedOf } from './parse.ts';
+import { hasScope, scopeNamedIn } from './token-scope.ts';
 
 const NOTHING = 'nothing was deleted';
 const call = { timeoutMs: ADVICE_TIMEOUT_MS };
 
-interface Deletion {
+export interface Deletion {
   readonly client: SessionClient;
   readonly filter: ListFilter;
-  readonly db: number | undefined;
+  readonly db: Databases;
   /** The given flags other than `--user`, `--prefix` and `--db`. */
   readonly otherFlags: readonly string[];
 }
@@ -30,13 +38,34 @@ export async function explainEmptyDeletion(deletion: Deletion): Promise<string> 
     const found = await cause(deletion).catch((error: unknown) => {
       if (!isRequestError(error)) throw error;
       // The node refuses to read the history of a database that the token does not cover.
-      const scope = /outside the scope of the token: (.*)$/s.exec(error.message)?.[1];
+      const scope = scopeNamedIn(error);
       return scope && `the token covers only ${scope}. Check --db and --prefix, or use another token`;
     });
     if (found) return `${NOTHING}: ${found}`;
   }
   if (user === undefined) return `${NOTHING}: no key meets these conditions. Check them with holdfast list`;
   return `no matching session of the user ${JSON.stringify(user)} was found. The name must match exactly, including letter case and white space, and it is usually the account's ID, not its login name`;
+}
+
+/**
+ * Whether a deletion by user that found nothing has looked in the wrong place: the user has sessions elsewhere, and has
+ * never had one here. After a repeated deletion, the sessions elsewhere are another application's.
+ */
+export async function isMisdirected(deletion: Deletion): Promise<boolean> {
+  const { client, filter, db, otherFlags } = deletion;
+  const { user = '', prefix } = filter;
+  const exists = async (selection: Selection) => (await firstOf(selection, 1, {})).length > 0;
+  if (otherFlags.length > 0 && (await exists(new Selection(client, definedOf({ user, prefix }), db)))) return false;
+  if ((prefix ?? db) === undefined || (await lastEnding(deletion, {})) !== undefined) return false;
+  return exists(new Selection(client, { user }, undefined));
+}
+
+async function lastEnding({ client, filter, db }: Deletion, options: object): Promise<HistoryItem | undefined> {
+  const { user = '', prefix } = filter;
+  const named = prefix === undefined ? undefined : locate(prefix);
+  const within = { db: db === 'all' ? undefined : (db ?? named?.db ?? undefined), prefix: named?.key };
+  const { items } = await client.endedSessions(user, { ...within, ...options });
+  return items.find(({ cause }) => cause !== 'restore');
 }
 
 async function pattern({ filter }: Deletion): Promise<string | undefined> {
@@ -58,7 +87,7 @@ async function otherConditions({ client, filter, db, otherFlags }: Deletion): Pr
 }
 
 async function otherDatabases({ client, filter, db }: Deletion): Promise<string | undefined> {
-  if (db === undefined && filter.prefix === undefined) return undefined;
+  if (db === 'all' || (db === undefined && filter.prefix === undefined)) return undefined;
   const anywhere = { ...filter, ...(filter.prefix !== undefined && { prefix: locate(filter.prefix).key }) };
   const searched = db ?? locate(filter.prefix ?? '').db;
   // One query finds a user's sessions in all databases, within the scope of any token.
@@ -80,32 +109,28 @@ async function otherDatabases({ client, filter, db }: Deletion): Promise<string 
 }
 
 /** One function makes all three checks, so that a user is never called logged out because one of them failed. */
-async function stateOfUser({ client, filter: { user = '', prefix }, db }: Deletion): Promise<string | undefined> {
+async function stateOfUser(deletion: Deletion): Promise<string | undefined> {
+  const {
+    client,
+    filter: { user = '' },
+  } = deletion;
   const who = `the user ${JSON.stringify(user)}`;
   if ((await firstOf(new Selection(client, { user }, undefined), 1)).length > 0)
     return `${who} has sessions, but none that meets these conditions. holdfast list --user shows their keys`;
-  const within = prefix === undefined ? { db } : { db: db ?? locate(prefix).db ?? 0, prefix: locate(prefix).key };
-  const { items } = await client.endedSessions(user, { ...within, ...call });
-  const last = items.find(({ cause }) => cause !== 'restore');
+  const last = await lastEnding(deletion, call);
   if (last === undefined) return undefined;
-  const where = (await hasScope(client)) ? " within the token's scope" : '';
+  const where = (await hasScope(client, call)) ? " within the token's scope" : '';
   return `${who} is already logged out${where}, and the last session ended at ${formatTime(last.endedAt + client.wallOffsetMs())}`;
 }
 
 async function tokenScope({ client }: Deletion): Promise<string | undefined> {
-  if (!(await hasScope(client))) return undefined;
+  if (!(await hasScope(client, call))) return undefined;
   // A list shows only keys within the scope, and a scope lies in one database.
   const [key] = await firstOf(new Selection(client, {}, undefined), 1);
   const where = key === undefined ? '' : ` in database ${locate(key.id).db}`;
   return `the token has a scope${where}, and nothing within it meets these conditions. Check them, or use another token`;
 }
 
-/** A node hides the session counts from a token with a scope. Any other test would leave a refusal in the audit log. */
-async function hasScope(client: SessionClient): Promise<boolean> {
-  const { nodes } = await client.execute<'status'>({ type: 'status' }, call);
-  return nodes.every(({ sessions }) => sessions === null);
-}
-
-async function firstOf(selection: Selection, limit: number): Promise<readonly ListItem[]> {
-  return (await selection.list({ limit, cursor: null, withData: false }, call)).items;
+async function firstOf(selection: Selection, limit: number, options: object = call): Promise<readonly ListItem[]> {
+  return (await selection.list({ limit, cursor: null, withData: false }, options)).items;
 }

@@ -1,13 +1,14 @@
 /** The options with which `list`, `count` and `delete` select sessions. */
 
-import { type FilterTimes, hasTimes, inLogTime, parseFilterTime, type TimeName } from '@holdfast/api-json';
+import { type FilterTimes, hasTimes, inLogTime, type TimeName } from '@holdfast/api-json';
 import { Selection } from '@holdfast/client/internal';
 import { DATABASES_MAX, isInOtherDatabase, type ListFilter, locate } from '@holdfast/protocol';
 import { type Command, Option } from 'commander';
 import type { ClusterOptions } from './command.ts';
 import type { Io, SessionClient } from './io.ts';
-import { definedOf, durationOption, integerOption, sizeOption, usageError } from './parse.ts';
-import { type DatabaseOptions, databaseOption, idOf } from './session-ids.ts';
+import { definedOf, durationOption, filterTimeOption, integerOption, sizeOption, usageError } from './parse.ts';
+import { type DatabaseOptions, databaseOption, idOf, userOption } from './session-ids.ts';
+import { scopedDatabaseOf } from './token-scope.ts';
 
 export interface FilterOptions
   extends ClusterOptions,
@@ -32,15 +33,15 @@ function once(option: Option): Option {
   });
 }
 
-/** @param isDeletion also refuses a repeated flag, and a number that is no plausible time */
+/** @param isDeletion refuses a repeated flag */
 export function withFilterOptions(command: Command, isDeletion = false): Command {
   const parsed = (flags: string, description: string, parserOf: (flag: string) => (value: string) => unknown) =>
     new Option(flags, description).argParser(parserOf(flags.replace(/ .*/, '')));
   const duration = (flag: string) => durationOption(flag, 0);
   const times = Object.entries({ created: 'created', accessed: 'last accessed', expires: 'expiring' });
   const options = [
-    new Option('--user <user>', 'belonging to this user; in any database, unless --db or --prefix is given'),
-    new Option('--prefix <prefix>', 'with this id prefix; in database 0, unless --db is given'),
+    userOption('belonging to this user; in any database, unless --db is given'),
+    new Option('--prefix <prefix>', 'with this id prefix; in database 0, unless --db or --user is given'),
     databaseOption('in this Redis database'),
     new Option('--tag <tag>', 'with this tag'),
     ...times.flatMap(([name, what]) =>
@@ -49,7 +50,7 @@ export function withFilterOptions(command: Command, isDeletion = false): Command
         return parsed(
           `--${name}-${side.toLowerCase()} <time>`,
           `${what} ${side.toLowerCase()} this time (${example})`,
-          (flag) => (value) => parseFilterTime(value, `${name}${side}` as TimeName, flag, isDeletion),
+          (flag) => filterTimeOption(flag, `${name}${side}` as TimeName),
         );
       }),
     ),
@@ -99,28 +100,37 @@ export function filterOf(given: FilterOptions, nowMs: number, wallOffsetMs = 0):
   });
 }
 
-/** Warns if a prefix without `--db`, which selects database 0, has matches in other databases too. */
+/** The databases that a filter covers, for a `Selection`. */
+export type Databases = number | 'all' | undefined;
+
+/** With a user and without `--db`, a prefix covers every database that the token may read. */
+export async function databasesOf(
+  client: SessionClient,
+  filter: ListFilter,
+  { db }: FilterOptions,
+): Promise<Databases> {
+  const { user, prefix } = filter;
+  if (db !== undefined || user === undefined || !prefix || isInOtherDatabase(prefix)) return db;
+  return (await scopedDatabaseOf(client)) ?? 'all';
+}
+
+/** Warns if a prefix without `--db` and `--user`, which selects database 0, has matches in other databases too. */
 export async function otherDatabaseWarnings(
   client: SessionClient,
   { prefix, user }: ListFilter,
   options: FilterOptions,
 ): Promise<string[]> {
-  if (!prefix || isInOtherDatabase(prefix) || options.db !== undefined) return [];
-  const what = user === undefined ? 'keys' : 'sessions of this user';
-  const others = await otherDatabases(client, prefix, user).catch(() => []);
+  if (!prefix || isInOtherDatabase(prefix) || user !== undefined || options.db !== undefined) return [];
+  const others = await otherDatabases(client, prefix).catch(() => []);
   return others.map(
-    (db) => `this covered only database 0, but database ${db} has ${what} with this prefix: add --db ${db}`,
+    (db) => `this covered only database 0, but database ${db} has keys with this prefix: add --db ${db}`,
   );
 }
 
-async function otherDatabases(client: SessionClient, prefix: string, user: string | undefined): Promise<number[]> {
+async function otherDatabases(client: SessionClient, prefix: string): Promise<number[]> {
   const firstOf = async (selection: Selection, limit: number) =>
     (await selection.list({ limit, cursor: null, withData: false }, { timeoutMs: ADVICE_TIMEOUT_MS })).items;
   const others = Array.from({ length: DATABASES_MAX - 1 }, (_, at) => at + 1);
-  if (user !== undefined) {
-    const sessions = await firstOf(new Selection(client, { user, prefix }, 'all'), 1_000);
-    return others.filter((db) => sessions.some(({ id }) => locate(id).db === db));
-  }
   // A token that is confined to database 0 sees no other one here, and so is spared refusals in the audit log. In each
   // shard, the keys of other databases come first.
   const sample = await firstOf(new Selection(client, {}, undefined), 1_000);

@@ -1,6 +1,12 @@
 /** Formats times and untrusted text for display. */
 import { durationUnits } from '@holdfast/base';
 
+/** A spreadsheet takes a cell that begins with one of these signs for a formula. */
+const formulaStart = /^(\s*)([=+\-@\uff1d\uff0b\uff0d\uff20])/;
+const signedNumber = /^[+-](inf|\d+(\.\d+)?(e[+-]\d+)?)$/;
+/** The escapes of a backslash, a quote and the signs. */
+const cellEscape = /\\u(005c|0022|003d|002b|002d|0040|ff1d|ff0b|ff0d|ff20)/g;
+
 const units = ['d', 'h', 'm', 's'] as const;
 
 /** `in 30m`, `2h ago`, `now`: one unit, rounded down. */
@@ -21,9 +27,34 @@ export function printable(text: string): string {
   return escapeUnicodeControls(text).replace(/[\u0000-\u001f]/g, escaped);
 }
 
+/** Escapes what the reader of a table would interpret: every quote, and the sign that would begin a formula. */
+export function escapeCell(printed: string): string {
+  return signedNumber.test(printed) ? printed : escapeSign(printed.replaceAll('"', escaped));
+}
+
+/** Escapes the backslash of whatever looks like an escape of `escapeCell`, so that `unescapeCell` restores the text. */
+export function protectEscapes(text: string): string {
+  return text.replace(cellEscape, '\\u005cu$1');
+}
+
+/** Reads an argument that a script may have taken from a table. */
+export function unescapeCell(cell: string): string {
+  return cell.replace(cellEscape, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)));
+}
+
+/** Like `escapeCell`, for a cell that must remain JSON of the same value. Only the quotes around strings are left. */
+export function escapeJsonCell(json: string): string {
+  const safe = json.replace(/\\./g, (pair) => (pair === '\\"' ? escaped('"') : pair));
+  return safe.startsWith('"') ? `"${escapeSign(safe.slice(1))}` : safe;
+}
+
 /** Escapes the terminal and bidirectional controls that `JSON.stringify` leaves. JSON still parses to the same value. */
 export function escapeUnicodeControls(text: string): string {
   return text.replace(/[\u007f-\u009f\u2028\u2029\p{Bidi_Control}]/gu, escaped);
+}
+
+function escapeSign(text: string): string {
+  return text.replace(formulaStart, (_, space: string, sign: string) => space + escaped(sign));
 }
 
 function escaped(character: string): string {

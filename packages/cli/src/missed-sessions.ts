@@ -1,30 +1,24 @@
-/** Finds the reasons why a user may still be logged in after a deletion by user. */
+/**
+ * Finds the reasons why a user may still be logged in after a deletion by user. They decide the exit code, so unlike
+ * advice, these requests get the command's whole timeout.
+ */
 import { Selection, similarUsers } from '@holdfast/client/internal';
-import { isRequestError, type ListFilter, type ListItem, locate, loginKeyOf } from '@holdfast/protocol';
+import { isRequestError, type ListItem, locate, loginKeyOf } from '@holdfast/protocol';
 import { betterAuthPrefixes, betterAuthWarnings, isBetterAuthKey } from './better-auth-keys.ts';
-import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
-import type { SessionClient } from './io.ts';
+import { type Deletion, isMisdirected } from './empty-deletion.ts';
 import { definedOf } from './parse.ts';
 import { SessionGroups } from './policies/session-groups.ts';
 import { describeSimilarUser } from './similar-users.ts';
+import { hasUserlessLogin } from './userless-logins.ts';
 
 /** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
 const EXAMINED_MAX = 10_000;
 const SPELLINGS_NAMED_MAX = 5;
 const AGAIN =
   'this user has a session again, which was created or got its user during the deletion. Run this command again';
-const call = { timeoutMs: ADVICE_TIMEOUT_MS };
-
-interface UserDeletion {
-  readonly user: string;
-  readonly prefix: string | undefined;
-  readonly db: number | undefined;
-}
-
-interface Sample {
-  readonly items: readonly ListItem[];
-  readonly isComplete: boolean;
-}
+const USERLESS =
+  'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/without-a-package.md';
+const UNEXAMINED = `only the first ${EXAMINED_MAX} sessions were examined. A login without a user among the others would not have been deleted`;
 
 interface MissedSessions {
   readonly warnings: readonly string[];
@@ -33,67 +27,59 @@ interface MissedSessions {
 }
 
 /** Call this before the deletion. The first of the sessions that it will delete. */
-export async function sessionsBefore(client: SessionClient, deletion: UserDeletion): Promise<readonly ListItem[]> {
-  const { user, prefix, db } = deletion;
+export async function sessionsBefore({ client, filter: { user, prefix }, db }: Deletion): Promise<readonly ListItem[]> {
   const request = { limit: 1_000, cursor: null, withData: false };
-  const page = await new Selection(client, definedOf({ user, prefix }), db).list(request, call).catch(() => undefined);
+  const page = await new Selection(client, definedOf({ user, prefix }), db).list(request).catch(() => undefined);
   return page?.items ?? [];
 }
 
-/**
- * @param filter all conditions of the deletion
- * @param before the result of `sessionsBefore`
- */
+/** @param before the result of `sessionsBefore` */
 export async function missedSessions(
-  client: SessionClient,
-  deletion: UserDeletion,
-  filter: ListFilter,
+  deletion: Deletion,
   before: readonly ListItem[],
+  deleted: number,
 ): Promise<MissedSessions> {
+  const { client, filter, db } = deletion;
   const warnings: string[] = [];
-  let needsAttention = false;
   try {
-    const { items, isComplete } = await examine(client, deletion);
+    const { items, isComplete } = await examine(deletion);
     const prefixes = betterAuthPrefixes(items);
-    for (const prefix of prefixes) warnings.push(...(await betterAuthWarnings(client, prefix, deletion.user, items)));
-    // A session that got its user after the deletion has escaped the search above, so this must come last.
-    if (prefixes.length > 0 && (await new Selection(client, filter, deletion.db).count(call)) > 0) warnings.push(AGAIN);
-    needsAttention = warnings.length > 0;
-    warnings.push(...(await otherSpellings(client, deletion, items)));
-    // Once a survivor is known, the warning that there could be one adds nothing.
-    const others = {
-      items: items.filter((item) => !prefixes.some((prefix) => isBetterAuthKey(item, prefix))),
-      isComplete: isComplete || needsAttention,
-    };
-    warnings.push(...(await userlessWarnings(client, deletion, others, before)));
+    for (const prefix of prefixes)
+      warnings.push(...(await betterAuthWarnings(client, prefix, filter.user ?? '', items)));
+    warnings.push(...(await otherSpellings(deletion, items)));
+    const others = items.filter((item) => !prefixes.some((prefix) => isBetterAuthKey(item, prefix)));
+    const withoutPackage = await sessionsWithoutPackage(deletion, others, before);
+    if (withoutPackage !== undefined) warnings.push(...withoutPackage.map(withoutPackageWarning));
+    else if (await hasUserlessLogin(deletion, others, [...items, ...before])) warnings.push(USERLESS);
+    // A session that got its user after the deletion has escaped the searches above, so this must come last.
+    if ((await new Selection(client, filter, db).count()) > 0) warnings.push(AGAIN);
+    if (warnings.length > 0 || (deleted === 0 && (await isMisdirected(deletion))))
+      return { warnings, needsAttention: true };
+    return { warnings: isComplete || withoutPackage !== undefined ? [] : [UNEXAMINED], needsAttention: false };
   } catch (error) {
     if (!isRequestError(error)) throw error;
     warnings.push(`could not check for sessions that this deletion may have missed (${error.code})`);
+    return { warnings, needsAttention: true };
   }
-  return { warnings, needsAttention };
 }
 
-async function userlessWarnings(
-  client: SessionClient,
-  deletion: UserDeletion,
-  { items, isComplete }: Sample,
+/**
+ * If the application has a login package, its other keys need no user. Returns the ID prefixes of other applications'
+ * sessions then, and otherwise undefined.
+ */
+async function sessionsWithoutPackage(
+  { client, filter }: Deletion,
+  items: readonly ListItem[],
   before: readonly ListItem[],
-): Promise<string[]> {
-  const hasUserless = items.some(({ metadata }) => metadata.user === null);
-  if (isComplete && !hasUserless) return [];
-  const groups = new SessionGroups();
-  for (const item of [...items, ...before]) groups.add(item);
+): Promise<readonly string[] | undefined> {
   // If the user had no session, only the other users' sessions show how the application keeps its logins.
   const logins = before.length === 0 ? items.filter(({ metadata }) => metadata.user !== null) : before;
-  const verdict = logins.every(({ id }) => loginKeyOf(id)) ? await groups.judge(client, ADVICE_TIMEOUT_MS) : undefined;
-  // The other keys of an application with a package need no user.
-  if (verdict?.hasPackage)
-    return deletion.prefix === undefined ? verdict.withoutPackage.map(withoutPackageWarning) : [];
-  return [
-    hasUserless
-      ? 'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/without-a-package.md'
-      : `the first ${EXAMINED_MAX} sessions all have a user, but the others were not examined. A login without a user would not have been deleted`,
-  ];
+  if (!logins.every(({ id }) => loginKeyOf(id))) return undefined;
+  const groups = new SessionGroups();
+  for (const item of [...items, ...before]) groups.add(item);
+  const { hasPackage, withoutPackage } = await groups.judge(client);
+  if (!hasPackage) return undefined;
+  return filter.prefix === undefined ? withoutPackage : [];
 }
 
 function withoutPackageWarning(idPrefix: string): string {
@@ -101,10 +87,14 @@ function withoutPackageWarning(idPrefix: string): string {
   return `keys in database ${db} that begin with ${JSON.stringify(key)} look like the sessions of an application without a login package. They have no user, and were not deleted. To cover only one application, add its --db and --prefix`;
 }
 
-async function examine(client: SessionClient, { prefix, db }: UserDeletion): Promise<Sample> {
+async function examine({
+  client,
+  filter: { prefix },
+  db,
+}: Deletion): Promise<{ readonly items: readonly ListItem[]; readonly isComplete: boolean }> {
   const items: ListItem[] = [];
   let examined = 0;
-  for await (const item of new Selection(client, definedOf({ prefix }), db).items(call)) {
+  for await (const item of new Selection(client, definedOf({ prefix }), db).items()) {
     if (++examined > EXAMINED_MAX) return { items, isComplete: false };
     if (locate(item.id).db !== null) items.push(item);
   }
@@ -112,15 +102,11 @@ async function examine(client: SessionClient, { prefix, db }: UserDeletion): Pro
 }
 
 /** Looks up the likely spellings, and those among the examined users. */
-async function otherSpellings(
-  client: SessionClient,
-  deletion: UserDeletion,
-  seen: readonly ListItem[],
-): Promise<string[]> {
-  const { user, prefix, db } = deletion;
+async function otherSpellings({ client, filter, db }: Deletion, seen: readonly ListItem[]): Promise<string[]> {
+  const { user = '', prefix } = filter;
   const counts = new Map<string, number>();
   const hasSessions = async (other: string): Promise<boolean> => {
-    const count = await new Selection(client, definedOf({ user: other, prefix }), db).count(call);
+    const count = await new Selection(client, definedOf({ user: other, prefix }), db).count();
     counts.set(other, count);
     return count > 0;
   };

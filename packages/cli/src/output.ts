@@ -2,7 +2,14 @@
 
 import { formatBytes, formatTime } from '@holdfast/base';
 import { asTyped } from './command-name.ts';
-import { escapeUnicodeControls, formatRelative, printable } from './format.ts';
+import {
+  escapeCell,
+  escapeJsonCell,
+  escapeUnicodeControls,
+  formatRelative,
+  printable,
+  protectEscapes,
+} from './format.ts';
 import type { Io, SessionClient } from './io.ts';
 
 /** A table cell, formatted for a terminal (`human`) and for a pipe (`plain`). */
@@ -10,6 +17,10 @@ export interface Cell {
   readonly human: string;
   readonly plain: string;
 }
+
+type Row = readonly Cell[];
+
+const TABLE_ROWS = 10_000;
 
 /** The cluster's time, as nodes report it to the client. The local clock may be wrong. */
 type ClusterClock = Pick<SessionClient, 'clusterNowMs' | 'wallOffsetMs'>;
@@ -35,6 +46,44 @@ export class Output {
     this.line(escapeUnicodeControls(JSON.stringify(value, null, this.isTTY ? 2 : undefined)));
   }
 
+  /**
+   * Prints one JSON document whose `items` arrive in pages, and holds one page at a time. If a page fails, the document
+   * remains incomplete, so that no reader takes it for the whole list.
+   * @param rest returns the other fields, once the last page has arrived
+   */
+  async streamDocument(pages: AsyncIterable<readonly object[]>, rest: () => object): Promise<void> {
+    const { stdout } = this.#io;
+    const json = (value: object) => escapeUnicodeControls(JSON.stringify(value, null, this.isTTY ? 2 : undefined));
+    const [start, indent, end] = this.isTTY ? ['{\n  "items": [', '\n    ', '\n  ],'] : ['{"items":[', '', '],'];
+    let hasItems = false;
+    for await (const items of this.#paced(pages)) {
+      if (items.length === 0) continue;
+      const texts = items.map((item) => indent + json(item).replaceAll('\n', indent));
+      stdout.write((hasItems ? ',' : start) + texts.join());
+      hasItems = true;
+    }
+    this.line((hasItems ? '' : start) + end + json(rest()).slice(1));
+  }
+
+  /** Like `table`, for rows that arrive in pages. A terminal gets a long list as several tables, each with its own widths. */
+  async streamTable(head: readonly string[], pages: AsyncIterable<readonly Row[]>): Promise<void> {
+    const rows: Row[] = [];
+    for await (const page of this.#paced(pages)) {
+      for (const row of page) rows.push(row);
+      if (!this.isTTY || rows.length >= TABLE_ROWS) this.table(head, rows.splice(0));
+    }
+    if (rows.length > 0) this.table(head, rows);
+  }
+
+  /** Asks for the next page only when the reader has taken the last one, and stops if the reader is gone. */
+  async *#paced<Page>(pages: AsyncIterable<Page>): AsyncGenerator<Page> {
+    for await (const page of pages) {
+      yield page;
+      await this.#io.stdout.caughtUp();
+      if (this.#io.stdout.isGone) return;
+    }
+  }
+
   line(text: string): void {
     this.#io.stdout.write(`${text}\n`);
   }
@@ -50,9 +99,9 @@ export class Output {
   }
 
   /** Prints an aligned table with a header on a terminal, and tab-separated lines without one in a pipe. */
-  table(head: readonly string[], rows: readonly (readonly Cell[])[]): void {
+  table(head: readonly string[], rows: readonly Row[]): void {
     if (!this.isTTY) {
-      for (const row of rows) this.line(row.map(({ plain }) => plain).join('\t'));
+      if (rows.length > 0) this.line(rows.map((row) => row.map(({ plain }) => plain).join('\t')).join('\n'));
       return;
     }
     const cells = [head, ...rows.map((row) => row.map(({ human }) => human))];
@@ -105,8 +154,14 @@ export class Output {
 
 export function text(value: string | number | null): Cell {
   if (value === null) return { human: '-', plain: '' };
-  const safe = printable(`${value}`);
-  return { human: safe, plain: safe };
+  const human = printable(protectEscapes(`${value}`));
+  return { human, plain: escapeCell(human) };
+}
+
+/** A cell that a script can parse as JSON. */
+export function jsonCell(value: unknown): Cell {
+  const human = printable(`${JSON.stringify(value)}`);
+  return { human, plain: escapeJsonCell(human) };
 }
 
 export function size(sizeBytes: number): Cell {

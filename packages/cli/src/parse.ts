@@ -1,9 +1,16 @@
 /** Parsers for command line values. All of them report invalid input as VALIDATION errors. */
 import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { parseDurationMs, parseSizeBytes, parseTimeMs } from '@holdfast/api-json';
+import {
+  type FilterTime,
+  parseDurationMs,
+  parseFilterTime,
+  parseSizeBytes,
+  parseTimeMs,
+  type TimeName,
+} from '@holdfast/api-json';
 import { pathProblem } from '@holdfast/base';
-import { limits, RequestError } from '@holdfast/protocol';
+import { limits, mistakenTime, RequestError } from '@holdfast/protocol';
 import { parseHostPort } from '@holdfast/transport/host-port';
 
 export function usageError(problem: string, hint: string): RequestError {
@@ -35,7 +42,18 @@ export function sizeOption(name: string): (value: string) => number {
 
 /** A point in time: ISO-8601 (UTC when it names no zone), or milliseconds since 1970. */
 export function timeOption(name: string): (value: string) => number {
-  return (value) => parseTimeMs(value, name);
+  return (value) => parseTimeMs(typedTime(value, name), name);
+}
+
+/** Like `timeOption`, for a condition, which may also take a duration before now. */
+export function filterTimeOption(name: string, condition: TimeName): (value: string) => FilterTime {
+  return (value) => parseFilterTime(typedTime(value, name), condition, name);
+}
+
+/** A program may mean "always" by 1, but a person has left out a unit. */
+function typedTime(value: string, name: string): string {
+  if (/^0*1$/.test(value)) throw mistakenTime(value, name);
+  return value;
 }
 
 export function collect(value: string, before: readonly string[] | undefined): string[] {

@@ -18,6 +18,8 @@ interface Report {
   readonly reason?: string | undefined;
   /** Set for OUTCOME_UNKNOWN. */
   readonly requestId?: string;
+  /** The commands among which the hint asks to choose. */
+  readonly commands?: readonly string[];
 }
 
 interface Invocation {
@@ -42,7 +44,8 @@ export function reportError(io: Io, error: unknown, invocation: Invocation): num
     endWithJsonError(io, report);
   } else {
     const hint = report.hint === '' ? '' : `  hint: ${printable(asTyped(report.hint, io.env))}\n`;
-    io.stderr.write(`error: ${printable(report.message)}\n${hint}`);
+    const commands = (report.commands ?? []).map((command) => `    ${printable(asTyped(command, io.env))}\n`);
+    io.stderr.write(`error: ${printable(report.message)}\n${hint}${commands.join('')}`);
   }
   return exitCode;
 }
@@ -55,7 +58,11 @@ function withoutRedisPassword(message: string): string {
 }
 
 function reportOf(error: unknown, invocation: Invocation): Report {
-  if (isRequestError(error)) return ofFailure(error.failure, invocation);
+  if (isRequestError(error))
+    return {
+      ...ofFailure(error.failure, invocation),
+      ...('commands' in error && { commands: error.commands as string[] }),
+    };
   if (error instanceof CommanderError) return ofUsage(error, invocation);
   const report = ofOther(error);
   // Commands that read a backup load it into a temporary storage engine. The engine's error hints are meant for a

@@ -1,13 +1,13 @@
 /** Warns that a search for a user has missed a name that looks the same. */
 import { Selection, similarUsers } from '@holdfast/client/internal';
 import { isRequestError, type ListFilter, SIMILAR_USERS_DIFFER } from '@holdfast/protocol';
-import { ADVICE_TIMEOUT_MS } from './filter-options.ts';
+import { ADVICE_TIMEOUT_MS, type Databases } from './filter-options.ts';
 import type { SessionClient } from './io.ts';
 
 const call = { timeoutMs: ADVICE_TIMEOUT_MS };
 
 /** For a list or a count that has found nothing. */
-export function similarSessionsWarnings(client: SessionClient, filter: ListFilter, db?: number): Promise<string[]> {
+export function similarSessionsWarnings(client: SessionClient, filter: ListFilter, db: Databases): Promise<string[]> {
   const hasSessions = async (user: string) => (await new Selection(client, { ...filter, user }, db).count(call)) > 0;
   return warningsOf(filter.user, hasSessions, 'has sessions');
 }

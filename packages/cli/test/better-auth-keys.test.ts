@@ -65,11 +65,11 @@ describe('a deletion by user beside the keys of Better Auth', function () {
     assert.match(stderr, /delete --db 2 --prefix "better-auth:"/);
   });
 
-  it("only warns of other libraries' sessions, and does not count as an access to them", async () => {
+  it("tells other libraries' sessions apart, and does not count as an access to them", async () => {
     const id = `sess:${newToken()}`;
     await client.store(id, JSON.stringify({ user: '42' }));
     const { exitCode, stderr } = await run('delete --user 42');
-    assert.equal(exitCode, 0);
+    assert.equal(exitCode, 10);
     assert.doesNotMatch(stderr, /Better Auth/);
     assert.match(stderr, /some sessions have no user/);
     assert.equal((await client.meta(id))?.accessCount, 0);

@@ -87,7 +87,10 @@ describe('session commands in Redis databases', () => {
     });
 
     it(`accept the IDs that list prints for database ${db}, also of binary keys`, async () => {
-      for (const key of [Buffer.from('sess:\\n1'), Buffer.from([0xac, 0xed, 0, 9, 0x5c, 0x6e, 0x85])]) {
+      for (const key of [
+        ...['sess:\\n1', '="a"', '\\u003d', '@a b'].map((key) => Buffer.from(key)),
+        Buffer.from([0xac, 0xed, 0, 9, 0x5c, 0x6e, 0x22, 0x85]),
+      ]) {
         for (const flags of ['', ` --db ${db}`]) {
           await redis.set(key, 'value');
           const [id = ''] = (await out(`list${flags}`)).split('\t');
@@ -195,14 +198,18 @@ describe('session commands in Redis databases', () => {
     assert.deepEqual(refusals, []);
   });
 
-  it("keep a user's prefix in database 0, and name the database with further sessions", async () => {
-    for (const db of [0, 5] as const) await logIn(db, 'sess:a', '42');
-    const { items } = await json('list --user 42 --prefix sess:');
-    assert.deepEqual([items.length, items[0].id, await out('count --user 42 --prefix sess:')], [1, 'sess:a', '1']);
-    const { stdout, stderr } = await run('delete --user 42 --prefix sess:');
-    assert.deepEqual([stdout, await connections[5].dbsize()], ['1\n', 1]);
-    assert.match(stderr, /database 5 has sessions of this user with this prefix: add --db 5/);
-    assert.equal((await run('count --user 43 --prefix sess:')).stderr, '');
+  it("look for a user's prefix in every database, and in binary keys", async () => {
+    const binary = Buffer.from('shop:\xff', 'latin1');
+    for (const flags of ['', ' --tag web', ' --db 5']) {
+      await connections[0].flushall();
+      for (const id of ['shop:a', '\u00105:shop:a', '\u00105:\u0011shop:\xff', '\u00105:blog:a'])
+        await client.store(id, {}, { user: '42', tags: ['web'] });
+      assert.equal(await connections[5].exists(binary), 1);
+      const [conditions, count] = [`--user 42 --prefix shop:${flags}`, flags.includes('--db') ? 2 : 3];
+      assert.equal((await json(`list ${conditions}`)).items.length, count);
+      assert.deepEqual([await out(`count ${conditions}`), await out(`delete ${conditions}`)], [`${count}`, `${count}`]);
+      assert.deepEqual(await connections[5].keys('*'), ['blog:a']);
+    }
   });
 
   it("refuse a user's prefix outside the token's scope", async () => {
@@ -215,8 +222,14 @@ describe('session commands in Redis databases', () => {
     }
   });
 
-  it('refuse to delete by a date that would count as milliseconds', async () => {
+  it('refuse a date that would count as milliseconds', async () => {
     await connections[0].set('sess:a', 1);
+    for (const start of ['history --since', 'count --created-before', 'list --accessed-after', 'restore . --at']) {
+      for (const time of ['1', '7', '1798955341', '20990101']) {
+        const { exitCode, stderr } = await run(start, time);
+        assert.deepEqual([exitCode, /counts as milliseconds/.test(stderr)], [2, true], `${start} ${time}`);
+      }
+    }
     for (const condition of ['--created-after 20991123', '--created-before 20991123', '--expires-after 2099']) {
       const { exitCode, stderr } = await run(`delete --prefix sess: ${condition}`);
       assert.deepEqual([exitCode, /counts as milliseconds/.test(stderr)], [2, true]);
@@ -237,8 +250,8 @@ describe('session commands in Redis databases', () => {
     it('warns of sessions without a user, whatever its count', async () => {
       await logIn(5, 'sess:phone', 'ann');
       await connections[5].set('sess:imported', 1);
-      const { stdout, stderr } = await run('delete --user ann');
-      assert.equal(stdout, '1\n');
+      const { exitCode, stdout, stderr } = await run('delete --user ann');
+      assert.deepEqual([exitCode, stdout], [10, '1\n']);
       assert.match(stderr, /^warning: some sessions have no user.*may still be logged in/);
     });
 
@@ -258,8 +271,8 @@ describe('session commands in Redis databases', () => {
         assert.match(stderr, /must match exactly.*\n.*"ann" differs only in .* 2 sessions\n/);
         assert.doesNotMatch(stderr, /\u2028|\r|anna/);
       }
-      const { stdout, stderr } = await run('delete --user ann --json');
-      assert.equal(stdout, '{"deleted":2}\n');
+      const { exitCode, stdout, stderr } = await run('delete --user ann --json');
+      assert.deepEqual([exitCode, stdout], [10, '{"deleted":2}\n']);
       assert.match(JSON.parse(stderr).warnings.join(), /^the user "ann\\r" .* 1 session,the user "aNN"/);
     });
   });

@@ -25,11 +25,13 @@ describe('what an operator is told about deletions', () => {
     assert.equal(exitCode, 0, stderr);
     return { stdout, stderr };
   }
-  async function warningsOf(line: string, deleted = 0): Promise<string> {
-    const { stdout, stderr } = await succeed(line);
-    assert.equal(stdout, `${deleted}\n`);
+  async function warningsOf(line: string, deleted = 0, expectedCode = 0): Promise<string> {
+    const { exitCode, stdout, stderr } = await run(line);
+    assert.deepEqual([exitCode, stdout], [expectedCode, `${deleted}\n`], stderr);
     return stderr;
   }
+  /** A deletion by user that finds nothing fails if the user's sessions are elsewhere, or if no key has a user. */
+  const missOf = (line: string) => warningsOf(line, 0, line.includes('--user') ? 10 : 0);
   async function logIn(user: string, kind = 'd'): Promise<string> {
     const key = `shop:login:${kind}${hex(31)}`;
     await fifth.call('SESSION.CREATE', key, user, '{}', 'PX', 600_000);
@@ -51,7 +53,7 @@ describe('what an operator is told about deletions', () => {
     it('says that a prefix is not a pattern', async () => {
       await logIn('pat');
       for (const conditions of ['--db 5', '--db 5 --user pat', '--db 5 --created-after 0']) {
-        const warnings = await warningsOf(`delete --prefix shop:* ${conditions}`);
+        const warnings = await missOf(`delete --prefix shop:* ${conditions}`);
         assert.match(warnings, /^warning: nothing was deleted: --prefix is not a pattern.*--prefix "shop:"\n$/);
       }
       assert.match(await warningsOf('delete --prefix * --db 5'), /is not a pattern/);
@@ -61,7 +63,7 @@ describe('what an operator is told about deletions', () => {
       await logIn('42');
       await first.set('blog:1', 1);
       for (const conditions of ['--user 42 --db 4', '--user 42 --db 0', '--prefix shop: --db 4', '--prefix shop:']) {
-        const warnings = await warningsOf(`delete ${conditions}`);
+        const warnings = await missOf(`delete ${conditions}`);
         assert.match(warnings, /database 5 has .*--db 5\n/, conditions);
         assert.doesNotMatch(warnings, /must match exactly/);
       }
@@ -73,16 +75,16 @@ describe('what an operator is told about deletions', () => {
       const flag = await tokenFlag('--db 2');
       refusals.length = 0;
       for (const conditions of ['--user sam --db 2', '--user sam', '--tag web']) {
-        const warnings = await warningsOf(`delete ${conditions} ${flag}`);
+        const warnings = await missOf(`delete ${conditions} ${flag}`);
         assert.match(warnings, /^warning: nothing was deleted.*the token has a scope in database 2/, conditions);
       }
       assert.deepEqual(refusals, []);
-      assert.match(await warningsOf(`delete --user sam --db 0 ${flag}`), /the token covers only database 2/);
+      assert.match(await missOf(`delete --user sam --db 0 ${flag}`), /the token covers only database 2/);
     });
 
     it('does not call a user logged out who has sessions under another prefix, or may have some outside the scope', async () => {
       await logIn('kim');
-      assert.match(await warningsOf('delete --user kim --db 5 --prefix shpo:'), /"kim" has sessions, but none/);
+      assert.match(await missOf('delete --user kim --db 5 --prefix shpo:'), /"kim" has sessions, but none/);
       await second.call('SESSION.CREATE', `blog:login:d${hex(31)}`, 'kim', '{}', 'PX', 600_000);
       await warningsOf('delete --user kim --db 2 --prefix blog:', 1);
       assert.match(await warningsOf('delete --user kim --db 2 --prefix blog:'), /"kim" has sessions, but none/);
@@ -146,7 +148,7 @@ describe('what an operator is told about deletions', () => {
       it(`does not hide one without a package ${name}`, async () => {
         await Promise.all([logIn('1'), logIn('2'), fill()]);
         assert.deepEqual(await tips(), ['Django']);
-        const warnings = await warningsOf('delete --user 1', 1);
+        const warnings = await warningsOf('delete --user 1', 1, 10);
         assert.match(warnings, /^warning: keys in database 5 .* application without a login package.*\n$/);
         assert.doesNotMatch(warnings, /[0-9a-f]{16}/);
         assert.equal(await warningsOf('delete --user 2 --db 5 --prefix shop:', 1), '');
@@ -197,16 +199,17 @@ describe('what an operator is told about deletions', () => {
     });
   });
 
-  it('warns that a restore may undo logouts from after an earlier restore', async () => {
+  it('refuses a restore that may undo logouts from after an earlier restore', async () => {
     const backup = join(directory, 'backup');
     await logIn('early');
     await succeed(`backup create ${backup}`);
     const { revision } = await server.node.client().store('mark', 1);
     await logIn('late');
     await succeed(`backup create ${backup} --incremental`);
-    const warning = /a restore at .* followed this backup.*logouts/;
+    const warning = /another restore has followed the backup/;
     assert.doesNotMatch((await succeed(`restore ${backup} --replace --yes --to-revision ${revision}`)).stderr, warning);
     await succeed('delete --user late');
-    assert.match((await succeed(`restore ${backup} --merge`)).stderr, warning);
+    const { exitCode, stderr } = await run(`restore ${backup} --merge`);
+    assert.deepEqual([exitCode, warning.test(stderr)], [2, true], stderr);
   });
 });

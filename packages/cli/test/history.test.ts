@@ -30,7 +30,7 @@ describe('holdfast history', () => {
         stdout,
         /^1970-01-01T00:01:00.000Z\s+deleted\s+Ann\S+phone\s+5\s+1970\S+\s+1970\S+\s+192\.0\.2\.7,/m,
       );
-      assert.match(stdout, /\sended by alice: "\S+ticket \S+4711\S+"\s+shop:\n$/);
+      assert.match(stdout, /\sended by alice: ["']\S+ticket \S+4711\S+["']\s+shop:\n$/);
       assert.ok(!stdout.includes('\u001b') && !stdout.includes('\u202e'));
       assert.match(stderr, /complete since 1970-01-01T00:00:00.500Z.*\n.*--cursor 7\.0/);
     });

@@ -103,7 +103,7 @@ describe('advice on Redis applications', () => {
 
   it('says why a deletion by user may have found nothing', async () => {
     const { stdout, stderr, exitCode } = await run('delete --user ann');
-    assert.deepEqual([stdout, exitCode], ['0\n', 0]);
+    assert.deepEqual([stdout, exitCode], ['0\n', 10]);
     assert.match(stderr, /some sessions have no user.*without-a-package\.md/);
     const json = await run('delete --user ann --json');
     assert.equal(json.stdout, '{"deleted":0}\n');

@@ -244,15 +244,15 @@ describe('list', () => {
     const io = new FakeIo();
     io.respond = () => ({ items: [], cursor: null });
     await io.run(
-      'list --db 0 --prefix a --user u --tag t --shard 3 --min-size 1k --max-size 2M --created-after 2026-01-02 --created-before 2026-01-03T04:05:06Z --accessed-before 1000 --idle-for 2s --expiring-in 5m --limit 7 --cursor c',
+      'list --db 5 --user u --tag t --shard 3 --min-size 1k --max-size 2M --created-after 2026-01-02 --created-before 2026-01-03T04:05:06Z --accessed-before 1970-01-01T00:00:01Z --idle-for 2s --expiring-in 5m --limit 7 --cursor c',
     );
-    assert.deepEqual(io.requests.at(-1)?.request, {
+    assert.deepEqual(io.requests.find(({ request }) => request.type === 'list')?.request, {
       type: 'list',
       limit: 7,
       cursor: 'c',
       withData: false,
       filter: {
-        prefix: 'a',
+        prefix: '\u00105:',
         user: 'u',
         tag: 't',
         shard: 3,

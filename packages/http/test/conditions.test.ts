@@ -72,6 +72,14 @@ describe('conditional HTTP requests', () => {
     assert.equal((await http.send(`GET ${path}`)).status, 200);
   });
 
+  it('reads a time alike in every route', async () => {
+    for (const start of ['sessions?createdAfter', 'count?createdBefore', 'history?since']) {
+      const statusOf = async (time: string) => (await http.send(`GET /v1/${start}=${encodeURIComponent(time)}`)).status;
+      const times = ['7', '1798955341', '20990101', '2026-11-23T07:20:00+0100', '2026-11-23 07:20:00.5+01'];
+      assert.deepEqual(await Promise.all(times.map(statusOf)), [400, 400, 400, 200, 200], start);
+    }
+  });
+
   it('deletes by a time that means "always", or by a duration', async () => {
     for (const condition of [
       ...['0', '1', '1970-01-01', '5m'].map((time) => `createdAfter=${time}`),

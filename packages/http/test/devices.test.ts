@@ -134,14 +134,26 @@ describe("the routes for a user's devices", function () {
     }
   });
 
-  it('give sessions that began together and look alike one name, which ends both', async () => {
-    const thenDo = ['a', 'b', 'c'].map((id) => ({ type: 'store' as const, id, data: 1, user: 'di' }));
-    await server.node.client().txn({ thenDo });
-    const rows = await list('di', 'reader');
-    assert.deepEqual(rows.map(({ id }: { id: string }) => id).sort(), ['a', 'b', 'c']);
+  it('give each of the sessions that began together and look alike its own name, which survives a new ID', async () => {
+    const client = server.node.client();
+    const ids = ['a', 'b', 'c', 'd', 'e'];
+    await client.txn({ thenDo: ids.map((id) => ({ type: 'store' as const, id, data: 1, user: 'di' })) });
+    const rows: { id: string; name: string }[] = await list('di', 'reader');
+    assert.deepEqual([rows.map(({ id }) => id).sort(), new Set(rows.map(({ name }) => name)).size], [ids, ids.length]);
     assert.equal((await as('reader', 'DELETE /v1/devices?user=di&device=all')).status, 403);
     assert.equal((await send(server.node.http ?? '', 'DELETE /v1/devices?user=di&sessionId=a')).json.deleted, 1);
-    assert.equal((await as('alice', `DELETE /v1/devices?user=di&device=${rows[0].name}`)).json.deleted, 2);
+    const end = async (id: string) =>
+      (await as('alice', `DELETE /v1/devices?user=di&device=${rows.find((row) => row.id === id)?.name}`)).json.deleted;
+    assert.deepEqual([await end('a'), await end('b'), await end('b')], [0, 1, 0]);
+    await client.regenerate('c', 'moved');
+    assert.deepEqual([await end('d'), await end('c')], [1, 1]);
+    assert.deepEqual(await connections[0].keys('*'), ['e']);
+  });
+
+  it("audit a scoped token's deletion with its database, although nothing matches", async () => {
+    for (const within of ['', '&application=shop:'])
+      await as('shop5', `DELETE /v1/devices?user=no&device=all${within}`);
+    assert.deepEqual(audited, Array(2).fill('shop5 delete-by-user user="no" db=5 deleted=0 tool="devices"'));
   });
 
   it("spare a session whose ID begins with the ended device's", async () => {

@@ -61,7 +61,7 @@ async function round(site: Site, index: number, deleteUser: Deletion): Promise<v
 
 export async function thief(site: Site, rounds: number): Promise<string> {
   // The command is slow to start, so the other rounds send its request directly.
-  const byCommand: Deletion = ({ id }) => site.servers.store.cluster.run('delete', '--user', id);
+  const byCommand: Deletion = ({ id }) => site.deleteByCommand(id);
   const errors: unknown[] = [];
   await inParallel(rounds, site.framework.concurrency ?? CONCURRENCY, async (index) => {
     if (errors.length > 0) return;

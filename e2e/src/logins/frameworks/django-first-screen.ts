@@ -28,7 +28,7 @@ User.objects.create_superuser("ann", password="${PASSWORD}", pk=${id})`;
 
 export async function firstScreen(site: Site): Promise<void> {
   const { workspace, settings } = (await site.pair())[0].instance;
-  // Other cases run meanwhile, and `delete --user` ends an ID under every prefix.
+  // Other cases run meanwhile, and `list --user` finds an ID under every prefix.
   const id = `${randomInt(1e8, 1e9)}`;
   const files = { 'first-screen.py': ['django-logins'] };
   const framework = { ...site.framework, files, command: (instance: Instance) => createProject(instance, id) };
@@ -45,6 +45,6 @@ export async function firstScreen(site: Site): Promise<void> {
   assert.deepEqual(await reload(), [200, 200], 'a login failed');
   const { cluster } = site.servers.store;
   assert.equal((await cluster.run('list', '--user', id)).match(/login:d/g)?.length, 2, 'the command must list both');
-  await cluster.run('delete', '--user', id);
+  await site.deleteByCommand(id);
   assert.deepEqual(await reload(), [302, 302], 'a login outlived its deletion');
 }

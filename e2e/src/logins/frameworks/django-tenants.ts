@@ -48,7 +48,7 @@ interface Layout {
 async function startSite(site: Site, { env, creation, enter }: Layout, tenants: readonly string[]) {
   const { workspace, settings } = (await site.pair())[0].instance;
   const framework = { ...site.framework, env };
-  // Other cases run meanwhile, and `delete --user` ends an ID under every prefix.
+  // Other cases run meanwhile, and a deletion by user can cover every prefix.
   const ann: Account = { name: 'ann', id: `${randomInt(1e8, 1e9)}` };
   const prefix = site.prefix.replace(':', `${ann.id}:`);
   const old = await App.spawn(framework, workspace, { ...settings, LOGINS_URL: '' });

@@ -48,7 +48,7 @@ async function firstScreen(site: Site, page: string): Promise<void> {
   assert.deepEqual(await users(), [name, name], `${page}: a login failed`);
   const { cluster } = site.servers.store;
   assert.equal((await cluster.run('list', '--user', name)).match(/shop:login:d/g)?.length, 2, `${page}: the list`);
-  await cluster.run('delete', '--user', name);
+  await site.deleteByCommand(name, 'shop:');
   assert.deepEqual(await users(), [null, null], `${page}: a login outlived its deletion`);
 
   const refused = await laptop.fetch(`${origin}/login/${name}?object=1`);

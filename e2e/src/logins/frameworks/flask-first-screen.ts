@@ -39,7 +39,7 @@ export async function firstScreen(site: Site): Promise<void> {
   assert.equal(await app.user(phone.copy('session')), ann.name, '"remember me" does not work');
   const listed = await cluster.run('list', '--user', ann.id);
   assert.equal(listed.split(`${site.prefix}login:d`).length - 1, 2, `the command does not list both logins: ${listed}`);
-  await cluster.run('delete', '--user', ann.id);
+  await site.deleteByCommand(ann.id);
   for (const browser of [laptop, phone.copy('session'), phone.copy('session', 'remember_token_holdfast'), phone])
     assert.equal(await app.user(browser), null, 'a login outlived the deletion');
 }

@@ -189,7 +189,7 @@ async function assertFinalLogouts(site: Site, app: App): Promise<void> {
   const { cluster } = site.servers.store;
   const listed = await cluster.run('list', '--user', ann.id);
   assert.equal(listed.split(`${site.prefix}login:`).length - 1, 2, listed);
-  await cluster.run('delete', '--user', ann.id);
+  await site.deleteByCommand(ann.id);
   for (const browser of [phone.copy('laravel_session'), phone, laptop]) assert.equal(await app.user(browser), null);
 }
 

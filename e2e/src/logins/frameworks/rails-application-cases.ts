@@ -58,7 +58,7 @@ export async function firstScreen(suite: RubySuite, site: Site): Promise<void> {
   const { cluster } = site.servers.store;
   const listed = await cluster.run('list', '--user', id);
   assert.equal(listed.split(`${app.instance.settings.PREFIX}login:d`).length - 1, 2, listed);
-  await cluster.run('delete', '--user', id);
+  await site.deleteByCommand(id, app.instance.settings.PREFIX);
   assert.deepEqual(await users(), [null, null, null], 'a login outlived its deletion');
 }
 

@@ -74,7 +74,7 @@ async function logOutEverywhere(site: Site): Promise<void> {
       .split('\n')
       .filter((row) => row.includes('login:d'));
     assert.equal(listed.length, 2, `the command does not list the devices by the user's ${field}`);
-    await cluster.run('delete', '--user', ann[field]);
+    await site.deleteByCommand(ann[field], app.instance.settings.PREFIX);
     for (const browser of [phone.copy(SESSION, 'remember-me-holdfast'), phone.copy(SESSION), phone, laptop])
       assert.equal(await app.user(browser), null, `a login outlived a deletion by ${field}`);
   }
@@ -88,7 +88,7 @@ async function equalIds(site: Site): Promise<void> {
   const browsers = [await app.addDevice(ann), await app.addDevice(bob), await app.addDevice(bob)];
   const users = () => Promise.all(browsers.map((browser) => app.user(browser)));
   assert.deepEqual(await users(), [ann.name, null, bob.name], 'the limit must count each name by itself');
-  await site.servers.store.cluster.run('delete', '--user', ann.id);
+  await site.deleteByCommand(ann.id, app.instance.settings.PREFIX);
   assert.deepEqual(await users(), [null, null, null], 'a login outlived a deletion by its ID');
 }
 

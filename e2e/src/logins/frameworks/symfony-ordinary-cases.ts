@@ -55,7 +55,7 @@ export async function firstScreen(site: Site): Promise<void> {
     [2, []],
     `the list lacks a login: ${listed}`,
   );
-  await cluster.run('delete', '--user', ann.id);
+  await site.deleteByCommand(ann.id);
   for (const browser of [restarted, phone, laptop]) assert.equal(await app.user(browser), null, 'a login survived');
   assert.equal(await app.user(bobs), bob.name, 'Bob was logged out');
 }

@@ -3,7 +3,7 @@ import { checkQuery, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { type ClusterOptions, clusterCommand, withClient } from '../command.ts';
 import type { Io } from '../io.ts';
-import { type Cell, text } from '../output.ts';
+import { type Cell, jsonCell, text } from '../output.ts';
 import { integerOption } from '../parse.ts';
 import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
 
@@ -43,5 +43,5 @@ export function collectionCommand(io: Io): Command {
 }
 
 function cellOf(value: unknown): Cell {
-  return text(typeof value === 'string' ? value : JSON.stringify(value));
+  return typeof value === 'string' ? text(value) : jsonCell(value);
 }

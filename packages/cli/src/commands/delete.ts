@@ -1,11 +1,13 @@
 /** `delete ID...`, or `delete` with the conditions of `count`: removes sessions. */
 import { Selection } from '@holdfast/client/internal';
-import { checkCommand, checkQuery, type ListFilter, limits, mistakenTime } from '@holdfast/protocol';
+import { checkCommand, checkQuery, type ListFilter, limits, locate } from '@holdfast/protocol';
 import type { Command } from 'commander';
+import { severalApplications, type TypedOption, typedOptionsOf } from '../application-choices.ts';
 import { audited, deletingCommand, type WriteOptions, warnAfterResult, withClient, writeOptions } from '../command.ts';
 import { explainEmptyDeletion } from '../empty-deletion.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import {
+  databasesOf,
   type FilterOptions,
   filterByCluster,
   filterOf,
@@ -18,7 +20,7 @@ import type { Output } from '../output.ts';
 import { usageError } from '../parse.ts';
 import { idOf } from '../session-ids.ts';
 
-type DeleteOptions = WriteOptions & FilterOptions;
+type DeleteOptions = WriteOptions & FilterOptions & { readonly all?: true };
 
 /** The names of the conditions other than the user, the prefix and the database. */
 const furtherCondition = /^(tag|shard|expiringIn|idleFor)$|(Before|After|Size)$/;
@@ -29,7 +31,12 @@ export function deleteCommand(io: Io): Command {
       `Deletes sessions by id, or those that meet all conditions, which count takes too. With --user, it logs a user out everywhere. Accepts up to ${limits.idsPerCommandMax} ids and deletes them atomically unless their data exceeds 4 MiB. Ids that do not exist are ignored.`,
     )
     .argument('[id...]', 'session ids');
-  return withFilterOptions(command, true).action(async (ids: readonly string[], options: DeleteOptions) => {
+  withFilterOptions(command, true).option(
+    '--all',
+    'with --user: log this user ID out of several applications, tenants or databases',
+  );
+  const typed = typedOptionsOf(command);
+  return command.action(async (ids: readonly string[], options: DeleteOptions) => {
     const filter = filterOf(options, 0);
     if (ids.length > 0 === Object.keys(filter).length > 0) {
       throw usageError(
@@ -37,8 +44,10 @@ export function deleteCommand(io: Io): Command {
         'specify either ids, or conditions such as --user and --prefix',
       );
     }
+    if (options.all && filter.user === undefined)
+      throw usageError('--all requires --user', 'omit it; other deletions cover all that they match');
     if (ids.length > 0) await deleteIds(io, ids, audited(options));
-    else await deleteMany(io, filter, audited(options));
+    else await deleteMany(io, filter, audited(options), typed);
   });
 }
 
@@ -67,37 +76,42 @@ function checkConditions(filter: ListFilter, options: DeleteOptions): void {
       'add --prefix, --user, --tag or --db',
     );
   }
-  for (const [name, value] of Object.entries(options)) {
-    // A program may mean "always" by 1, but a person has left out a unit.
-    if (/(Before|After)$/.test(name) && value === 1) throw mistakenTime('1', flagOf(name));
-  }
   checkQuery({ type: 'count', filter });
 }
 
-async function deleteMany(io: Io, given: ListFilter, options: DeleteOptions): Promise<void> {
+async function deleteMany(
+  io: Io,
+  given: ListFilter,
+  options: DeleteOptions,
+  typed: readonly TypedOption[],
+): Promise<void> {
   checkConditions(given, options);
-  const { user, prefix } = given;
-  const { db } = options;
   await withClient(io, options, async (client, output) => {
     const filter = await filterByCluster(io, client, options);
-    const byUser = user === undefined ? undefined : { user, prefix, db };
-    const before = byUser === undefined ? [] : await sessionsBefore(client, byUser);
+    const db = await databasesOf(client, filter, options);
+    const isByUser = filter.user !== undefined;
+    let selection = new Selection(client, filter, db);
+    if (isByUser && !options.all) {
+      const { applications, selection: chosen } = await selection.surveyLogins();
+      if (applications.length > 1) throw severalApplications(applications, locate(filter.prefix ?? '').key, typed);
+      selection = chosen;
+    }
+    const otherFlags = Object.keys(options)
+      .filter((name) => furtherCondition.test(name))
+      .map(flagOf);
+    const deletion = { client, filter, db, otherFlags };
+    const before = isByUser ? await sessionsBefore(deletion) : [];
     let steps = 0;
     const onProgress = (deleted: number) => {
       steps += 1;
       // Sessions are deleted in batches, and a single batch needs no progress line.
       if (steps > 1) output.hint(`deleted ${deleted} so far`);
     };
-    const deleted = await new Selection(client, filter, db).delete({ ...writeOptions(options), onProgress });
+    const deleted = await selection.delete({ ...writeOptions(options), onProgress });
     print(output, deleted, '');
-    const otherFlags = Object.keys(options)
-      .filter((name) => furtherCondition.test(name))
-      .map(flagOf);
     const warnings =
-      deleted === 0
-        ? [await explainEmptyDeletion({ client, filter, db, otherFlags })]
-        : await otherDatabaseWarnings(client, filter, options);
-    const missed = byUser && (await missedSessions(client, byUser, filter, before));
+      deleted === 0 ? [await explainEmptyDeletion(deletion)] : await otherDatabaseWarnings(client, filter, options);
+    const missed = isByUser ? await missedSessions(deletion, before, deleted) : undefined;
     warnAfterResult(io, options, [...warnings, ...(missed?.warnings ?? [])]);
     if (missed?.needsAttention) throw new ExitWith(exitCodes.needsAttention);
   });

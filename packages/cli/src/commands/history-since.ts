@@ -1,14 +1,12 @@
 /** `history --since TIME`: lists the ended sessions of all users, for an auditor. */
-import { type FilterTime, historySinceDocument, inLogTime } from '@holdfast/api-json';
+import { type FilterTime, historyItemDocument, historySinceDocument, inLogTime } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
-import { type HistoryItem, limits, type RecentHistory } from '@holdfast/protocol';
+import { type HistoryItem, isRequestError, limits, type RecentHistory, reservedTokenNames } from '@holdfast/protocol';
 import { type ClusterOptions, warnAfterResult, withClient } from '../command.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { type Cell, type Output, text } from '../output.ts';
 
 const COLUMNS = ['ENDED', 'USER', 'CAUSE', 'BY', 'REASON', 'DEVICE', 'DB', 'ADDRESSES'];
-/** A longer list is printed as several tables, each with its own column widths. */
-const TABLE_ROWS_MAX = 10_000;
 
 export interface SinceOptions extends ClusterOptions {
   readonly since: FilterTime;
@@ -28,10 +26,25 @@ export function listSince(io: Io, options: SinceOptions): Promise<void> {
     await client.execute<'time'>({ type: 'time' });
     const nowMs = (): number => output.nowMs - output.wallOffsetMs;
     const { createdAfter: since = 0 } = inLogTime({ createdAfter: options.since }, output.wallOffsetMs, nowMs);
-    const history = await readPages(client, since, options);
-    if (output.json) output.document(historySinceDocument(options.user, history, output.wallOffsetMs));
-    else print(output, history, output.logTime(since).human);
-    warnAfterResult(io, options, since > nowMs() ? ['--since is in the future'] : gapsOf(output, history));
+    const history = new PagedHistory(client, since, options);
+    if (output.json) {
+      const items = history.pages((item) => historyItemDocument(item, output.wallOffsetMs));
+      await output.streamDocument(items, () => ({
+        ...historySinceDocument(options.user, history.summary, output.wallOffsetMs),
+        items: undefined,
+      }));
+    } else {
+      const rows = history.pages((item) => rowOf(output, item));
+      await output.streamTable(COLUMNS, rows);
+      const { cursor } = history.summary;
+      if (history.count === 0)
+        output.hint(`No matching sessions are recorded as ended since ${output.logTime(since).human}.`);
+      if (cursor !== null && !io.stdout.isGone) output.hint(`To see earlier sessions, add --cursor ${cursor}`);
+    }
+    warnAfterResult(io, options, [
+      ...(since > nowMs() ? ['--since is in the future'] : gapsOf(output, history.summary)),
+      ...(await unknownTokens(client, options, history.tokens)),
+    ]);
   });
 }
 
@@ -41,30 +54,71 @@ function gapsOf(output: Output, { completeSince, isComplete }: RecentHistory): s
   return isComplete ? [] : [`the history is complete only since ${start}, so earlier sessions may be missing`];
 }
 
-async function readPages(client: SessionClient, since: number, options: SinceOptions): Promise<RecentHistory> {
-  const { user, db, prefix, by, notBy, limit: wanted = Number.POSITIVE_INFINITY } = options;
-  const items: HistoryItem[] = [];
-  let [completeSince, isComplete, cursor]: [number | null, boolean, string | null] = [0, true, options.cursor ?? null];
-  do {
-    const limit = Math.min(wanted - items.length, limits.listLimitMax);
-    const page: RecentHistory = await client.endedSessionsSince(since, { user, db, prefix, by, notBy, limit, cursor });
-    items.push(...page.items);
-    // Each page may come from another node, so the list is only as complete as its least complete page.
-    completeSince =
-      completeSince === null || page.completeSince === null ? null : Math.max(completeSince, page.completeSince);
-    isComplete &&= page.isComplete;
-    ({ cursor } = page);
-  } while (cursor !== null && items.length < wanted);
-  return { completeSince, isComplete, items: items.sort((left, right) => right.endedAt - left.endedAt), cursor };
+/** Warns of names that are likely typos. Only an administrator's token may list the tokens. */
+async function unknownTokens(
+  client: SessionClient,
+  options: SinceOptions,
+  seen: ReadonlySet<string>,
+): Promise<string[]> {
+  const { by = [], notBy = [] } = options;
+  const likeOf = (name: string, names: Iterable<string>) =>
+    [...names].find((other) => other.toLowerCase() === name.toLowerCase());
+  const doubted = [...by, ...notBy.filter((name) => likeOf(name, seen))].filter(
+    (name) => !seen.has(name) && !reservedTokenNames.includes(name),
+  );
+  if (doubted.length === 0) return [];
+  const tokens = await client.execute<'list-tokens'>({ type: 'list-tokens' }).catch((error: unknown) => {
+    if (!isRequestError(error)) throw error;
+  });
+  const names = [...reservedTokenNames, ...seen, ...(tokens?.items.map(({ name }) => name) ?? [])];
+  return doubted
+    .filter((name) => !names.includes(name))
+    .map((name) => {
+      const like = likeOf(name, names);
+      if (like !== undefined) return `no token has the name ${name}. Did you mean ${like}?`;
+      return tokens === undefined
+        ? `no listed session was ended by a token named ${name}. The name must match exactly, including letter case`
+        : `no token has the name ${name}. See holdfast token list`;
+    });
 }
 
-function print(output: Output, { items, cursor }: RecentHistory, since: string): void {
-  if (items.length === 0) output.hint(`No matching sessions are recorded as ended since ${since}.`);
-  for (let at = 0; at < items.length; at += TABLE_ROWS_MAX) {
-    const rows = items.slice(at, at + TABLE_ROWS_MAX).map((item) => rowOf(output, item));
-    output.table(COLUMNS, rows);
+/** Reads the history one page at a time, and keeps only what describes the whole. */
+class PagedHistory {
+  /** Of the pages so far, without their items. */
+  summary: RecentHistory;
+  count = 0;
+  /** The tokens that ended the sessions so far. */
+  readonly tokens = new Set<string>();
+  readonly #client: SessionClient;
+  readonly #since: number;
+  readonly #options: SinceOptions;
+
+  constructor(client: SessionClient, since: number, options: SinceOptions) {
+    this.#client = client;
+    this.#since = since;
+    this.#options = options;
+    this.summary = { completeSince: 0, isComplete: true, items: [], cursor: options.cursor ?? null };
   }
-  if (cursor !== null) output.hint(`To see earlier sessions, add --cursor ${cursor}`);
+
+  async *pages<Item>(convert: (item: HistoryItem) => Item): AsyncGenerator<Item[]> {
+    const { user, db, prefix, by, notBy, limit: wanted = Number.POSITIVE_INFINITY } = this.#options;
+    do {
+      const { completeSince, isComplete, cursor } = this.summary;
+      const limit = Math.min(wanted - this.count, limits.listLimitMax);
+      const page = await this.#client.endedSessionsSince(this.#since, { user, db, prefix, by, notBy, limit, cursor });
+      // Each page may come from another node, so the list is only as complete as its least complete page.
+      this.summary = {
+        completeSince:
+          completeSince === null || page.completeSince === null ? null : Math.max(completeSince, page.completeSince),
+        isComplete: isComplete && page.isComplete,
+        items: [],
+        cursor: page.cursor,
+      };
+      this.count += page.items.length;
+      for (const item of page.items) if (item.by !== null) this.tokens.add(item.by);
+      yield page.items.map(convert);
+    } while (this.summary.cursor !== null && this.count < wanted);
+  }
 }
 
 function rowOf(output: Output, { endedAt, user, cause, by, reason, device, db, addresses }: HistoryItem): Cell[] {

@@ -1,5 +1,5 @@
 /** `history --user NAME`: shows when and why a user's sessions ended. */
-import { describeEnding, historyDocument, parseFilterTime } from '@holdfast/api-json';
+import { describeEnding, historyDocument } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
 import { DATABASES_MAX, type HistoryItem, limits, type UserHistory } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -7,7 +7,8 @@ import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
 import { printable } from '../format.ts';
 import type { Io } from '../io.ts';
 import { type Cell, type Output, text } from '../output.ts';
-import { integerOption, usageError } from '../parse.ts';
+import { filterTimeOption, integerOption, usageError } from '../parse.ts';
+import { userOption } from '../session-ids.ts';
 import { similarHistoryWarnings } from '../similar-users.ts';
 import { listSince, type SinceOptions } from './history-since.ts';
 
@@ -25,11 +26,11 @@ export function historyCommand(io: Io): Command {
       "Prints when and why a user's sessions ended, newest first, and since when that history is complete. " +
         'With --since, it lists those of all users. It shows no session IDs or data.',
     )
-    .option('--user <name>', 'the user (required without --since)')
+    .addOption(userOption('the user (required without --since)', '--user <name>'))
     .option(
       '--since <time>',
       'all sessions that ended since this time (2026-11-23T06:20:00Z, or 7d for a week ago)',
-      (value) => parseFilterTime(value, 'createdAfter', '--since', false),
+      filterTimeOption('--since', 'createdAfter'),
     )
     .option(
       '--by <token,...>',
@@ -89,6 +90,12 @@ function print(output: Output, user: string, { items, completeSince, cursor }: U
 function rowOf(output: Output, item: HistoryItem): Cell[] {
   const { endedAt, cause, device, db, createdAt, lastAccessedAt, addresses } = item;
   const time = (timeMs: number | null): Cell => text(timeMs === null ? null : formatTime(timeMs + output.wallOffsetMs));
-  const details = [text(addresses.join(',') || null), text(describeEnding(item)), text(item.application ?? null)];
+  const details = [text(addresses.join(',') || null), descriptionOf(item), text(item.application ?? null)];
   return [time(endedAt), text(cause), text(device), text(db), time(createdAt), time(lastAccessedAt), ...details];
+}
+
+/** A pipe gets the reason in single quotes, which need no escape. */
+function descriptionOf(item: HistoryItem): Cell {
+  const description = describeEnding(item);
+  return { ...text(description), plain: text(description.replace(/"(.*)"/s, "'$1'")).plain };
 }

@@ -19,6 +19,8 @@ import {
 import type { Command } from 'commander';
 import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
 import {
+  type Databases,
+  databasesOf,
   type FilterOptions,
   filterByCluster,
   filterOf,
@@ -26,7 +28,7 @@ import {
   withFilterOptions,
 } from '../filter-options.ts';
 import type { Io, SessionClient } from '../io.ts';
-import { type Output, size, text } from '../output.ts';
+import { jsonCell, type Output, size, text } from '../output.ts';
 import { integerOption } from '../parse.ts';
 import { idCell } from '../session-ids.ts';
 import { similarSessionsWarnings } from '../similar-users.ts';
@@ -52,19 +54,25 @@ export function listCommand(io: Io): Command {
       checkQuery({ type: 'list', filter: filterOf(options, 0), ...request });
       await withClient(io, options, async (client, output) => {
         const filter = await filterByCluster(io, client, options);
-        const { items, cursor } = await new Selection(client, filter, options.db).list(request);
+        const databases = await databasesOf(client, filter, options);
+        const { items, cursor } = await new Selection(client, filter, databases).list(request);
         if (output.json) output.document({ items: items.map((item) => documentOf(item, output)), cursor });
         else printTable(output, items, options);
         if (cursor !== null && !output.json) output.hint(`more: repeat with --cursor ${cursor}`);
-        if (items.length === 0) warnAfterResult(io, options, await whyEmpty(client, filter, options));
+        if (items.length === 0) warnAfterResult(io, options, await whyEmpty(client, filter, databases, options));
       });
     });
 }
 
-async function whyEmpty(client: SessionClient, filter: ListFilter, options: FilterOptions): Promise<string[]> {
+async function whyEmpty(
+  client: SessionClient,
+  filter: ListFilter,
+  databases: Databases,
+  options: FilterOptions,
+): Promise<string[]> {
   return [
     ...(await otherDatabaseWarnings(client, filter, options)),
-    ...(await similarSessionsWarnings(client, filter, options.db)),
+    ...(await similarSessionsWarnings(client, filter, databases)),
   ];
 }
 
@@ -116,7 +124,7 @@ function printTable(output: Output, items: readonly ListItem[], options: ListOpt
       text(tagsOf({ id, metadata }).join(',') || null),
       output.logTime(metadata.lastAccessedAt),
       output.logTime(metadata.expiresAt),
-      ...(data === null ? [] : [text(JSON.stringify(toJson(decodeStored(data))))]),
+      ...(data === null ? [] : [jsonCell(toJson(decodeStored(data)))]),
       ...(hasAddresses ? [text(addressesOf({ id, metadata }).join(',') || null)] : []),
     ]),
   );
@@ -130,13 +138,14 @@ export function countCommand(io: Io): Command {
       checkQuery({ type: 'count', filter: filterOf(options, 0) });
       await withClient(io, options, async (client, output) => {
         const filter = await filterByCluster(io, client, options);
-        const selection = new Selection(client, filter, options.db);
+        const databases = await databasesOf(client, filter, options);
+        const selection = new Selection(client, filter, databases);
         const totals = options.distinctUsers ? await countUsers(selection) : { count: await selection.count() };
         if (output.json) output.document(totals);
         else output.line(`${'users' in totals ? totals.users : totals.count}`);
         if ('users' in totals && totals.withoutUser > 0 && !output.json)
           output.hint(`sessions without a user: ${totals.withoutUser} of ${totals.count}`);
-        if (totals.count === 0) warnAfterResult(io, options, await whyEmpty(client, filter, options));
+        if (totals.count === 0) warnAfterResult(io, options, await whyEmpty(client, filter, databases, options));
       });
     });
 }

@@ -17,7 +17,7 @@ import { escapeUnicodeControls } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { Output } from '../output.ts';
 import { definedOf, integerOption, usageError } from '../parse.ts';
-import { type DatabaseOptions, databaseOption, idOf } from '../session-ids.ts';
+import { type DatabaseOptions, databaseOption, idOf, userOption } from '../session-ids.ts';
 
 const WALL_OFFSET_EVERY_MS = 1_000;
 
@@ -41,7 +41,7 @@ export function watchCommand(io: Io): Command {
       'Streams session events in order, as JSON lines, until Ctrl-C. Fails over to another node automatically.',
     )
     .option('--prefix <prefix>', 'only sessions with this id prefix')
-    .option('--user <user>', 'only sessions of this user')
+    .addOption(userOption('only sessions of this user'))
     .option('--id <id>', 'only this session')
     .addOption(databaseOption('only sessions in this Redis database'))
     .option('--touches', 'include touches')

@@ -1,14 +1,15 @@
 /** Tells the sessions of applications that have a login package from those of applications that have none. */
-import { type Answers, type ListItem, loginKeyOf, sessionsPrefixOf } from '@holdfast/protocol';
+import { type Answers, type ListItem, loginKeyOf, markerOf, mayBeMarker, sessionsPrefixOf } from '@holdfast/protocol';
 import type { SessionClient } from '../io.ts';
 
 const GROUPS_MAX = 16;
 const PAGES_MAX = 3;
-const VALUE_BYTES_MAX = 65_536;
+export const VALUE_BYTES_MAX = 65_536;
 /** Every package keeps a field with such a name in the session of a user who is logged in. */
-const packageField = /holdfast[_.:]/;
+export const packageField = /holdfast[_.:]/;
 /** Where the usual libraries keep the user. */
-const userField = /"passport":\{"user"|"user(_?[iI]d)?":|_user_id|warden\.user|login_web_|_security_|SECURITY_CONTEXT/;
+export const userField =
+  /"passport":\{"user"|"user(_?[iI]d)?":|_user_id|warden\.user|login_web_|_security_|SECURITY_CONTEXT/;
 
 type Evidence = 'package' | 'login' | 'none';
 
@@ -20,19 +21,20 @@ export interface SessionGroupsVerdict {
 
 /** Groups a sample of keys by application. Nothing links a login record to its session, so the result is a guess. */
 export class SessionGroups {
-  /** The applications that have login records. */
+  /** The applications that have login records, or have had some. */
   readonly #applications = new Set<string>();
   readonly #prefixes = new Set<string>();
 
-  add({ id, metadata }: ListItem): void {
-    const application = loginKeyOf(id)?.applicationPrefix;
+  add(item: ListItem): void {
+    const { id, metadata } = item;
+    const application = isMarker(item) ? id.slice(0, -markerOf('').length) : loginKeyOf(id)?.applicationPrefix;
     const prefix = metadata.user === null ? sessionsPrefixOf(id) : undefined;
     if (application !== undefined) this.#applications.add(application);
     else if (prefix !== undefined && this.#prefixes.size < GROUPS_MAX) this.#prefixes.add(prefix);
   }
 
   /** Reads some values of each group, which does not count as an access. */
-  async judge(client: SessionClient, timeoutMs: number): Promise<SessionGroupsVerdict> {
+  async judge(client: SessionClient, timeoutMs?: number): Promise<SessionGroupsVerdict> {
     const prefixes = [...this.#prefixes];
     const evidence = await Promise.all(prefixes.map((prefix) => evidenceIn(client, prefix, timeoutMs)));
     const having = (kind: Evidence): string[] => prefixes.filter((_, at) => evidence[at] === kind);
@@ -46,21 +48,33 @@ export class SessionGroups {
   }
 }
 
-async function evidenceIn(client: SessionClient, prefix: string, timeoutMs: number): Promise<Evidence> {
+/** Whether this is the key that closes the transition of an application with a package. */
+export function isMarker({ id, metadata }: ListItem): boolean {
+  return metadata.user === null && mayBeMarker(id, metadata.sizeBytes);
+}
+
+/** The first keys with this ID prefix, with their values. */
+export async function* sampleOf(client: SessionClient, prefix: string, timeoutMs?: number): AsyncGenerator<ListItem> {
   const query = {
     type: 'list',
     filter: { prefix, sizeBytesMax: VALUE_BYTES_MAX },
     limit: 1_000,
     withData: true,
   } as const;
-  let evidence: Evidence = 'none';
   let cursor: string | null = null;
   for (let pages = 0; pages === 0 || (pages < PAGES_MAX && cursor !== null); pages += 1) {
     const page: Answers['list'] = await client.execute<'list'>({ ...query, cursor }, { timeoutMs });
-    const values = page.items.map(({ data }) => Buffer.from(data ?? []).toString('latin1'));
-    if (values.some((value) => packageField.test(value))) return 'package';
-    if (values.some((value) => userField.test(value))) evidence = 'login';
+    yield* page.items;
     ({ cursor } = page);
+  }
+}
+
+async function evidenceIn(client: SessionClient, prefix: string, timeoutMs?: number): Promise<Evidence> {
+  let evidence: Evidence = 'none';
+  for await (const { data } of sampleOf(client, prefix, timeoutMs)) {
+    const value = Buffer.from(data ?? []).toString('latin1');
+    if (packageField.test(value)) return 'package';
+    if (userField.test(value)) evidence = 'login';
   }
   return evidence;
 }

@@ -42,11 +42,9 @@ export const databases: Parameter<number | 'all'> = {
 };
 
 /** A condition of a filter, such as `createdBefore`. */
-export function filterTime(isDeletion: boolean): Parameter<FilterTime> {
-  return once({ type: 'string', format: 'date-time' }, (given, name) =>
-    parseFilterTime(given, name as TimeName, name, isDeletion),
-  );
-}
+export const filterTime: Parameter<FilterTime> = once({ type: 'string', format: 'date-time' }, (given, name) =>
+  parseFilterTime(given, name as TimeName, name),
+);
 
 export function choice<T extends string>(...choices: readonly T[]): Parameter<T> {
   return once({ type: 'string', enum: choices }, (given, name) => {

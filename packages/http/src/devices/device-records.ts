@@ -1,4 +1,4 @@
-/** Reads a user's sessions as devices, and names them without their IDs. */
+/** Reads a user's sessions as devices. */
 
 import { createHash } from 'node:crypto';
 import type { RequestOptions } from '@holdfast/client';
@@ -7,7 +7,6 @@ import type { Requester } from '@holdfast/frontend';
 import {
   decodeStored,
   deviceIn,
-  invalid,
   type ListItem,
   type LoginKey,
   type LoginState,
@@ -20,7 +19,6 @@ import {
 const PAGE_ITEMS = 1_000;
 /** As many characters as the login packages keep of a header. */
 const ORIGIN_CHARACTERS_MAX = 256;
-const namePattern = /^(\d{1,2})-([0-9a-f]{12})(?:-(pending|machine))?((?:\.[0-9a-z]{1,11})+)$/;
 
 /** What a login record's value says about the login. */
 interface Origin {
@@ -41,15 +39,6 @@ export interface DeviceRecord extends Origin {
 
 /** One device, or all pending or machine logins of one origin. Its newest record comes first. */
 export type DeviceRow = readonly [DeviceRecord, ...DeviceRecord[]];
-
-/** The parts of a row's name. */
-export interface DeviceName {
-  readonly db: number;
-  readonly fingerprint: string;
-  readonly state: LoginState | undefined;
-  /** The creation times of the row's records. */
-  readonly createdAt: readonly number[];
-}
 
 /**
  * Adds the origins to a user's listed sessions, and omits the login records that have gone since. Only the values of login
@@ -95,28 +84,6 @@ export async function readRows(
   }
   const usedAt = ([{ metadata }]: DeviceRow): number => metadata.lastAccessedAt;
   return { rows: [...rows.values()].sort((left, right) => usedAt(right) - usedAt(left)), isComplete: cursor === null };
-}
-
-export function nameOf(row: DeviceRow): string {
-  const [{ db, fingerprint, state }] = row;
-  const times = new Set(row.map(({ metadata }) => metadata.createdAt.toString(36)));
-  return [`${db}-${fingerprint}${state === undefined ? '' : `-${state}`}`, ...times].join('.');
-}
-
-/** @throws {RequestError} VALIDATION */
-export function parseName(name: string): DeviceName {
-  const [, db, fingerprint, state, times = ''] = namePattern.exec(name) ?? [];
-  const createdAt = times.split('.').flatMap((time) => (time === '' ? [] : Number.parseInt(time, 36)));
-  // The error omits the name, which may be a session's ID, given by mistake.
-  if (fingerprint === undefined || !createdAt.every((time) => Number.isSafeInteger(time + 1)))
-    throw invalid('the device is not a name from the list of devices', 'use a name from GET /v1/devices, or all');
-  return { db: Number(db), fingerprint, state: state as LoginState | undefined, createdAt };
-}
-
-/** A folded row also covers the logins that have joined it since it was named. */
-export function isNamed(name: DeviceName, { db, fingerprint, state, metadata }: DeviceRecord): boolean {
-  if (db !== name.db || fingerprint !== name.fingerprint) return false;
-  return name.createdAt.includes(metadata.createdAt) || (state !== undefined && state === name.state);
 }
 
 function recordOf({ id, metadata }: ListItem, origin: Origin): DeviceRecord {

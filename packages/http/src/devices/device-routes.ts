@@ -20,10 +20,11 @@ import { type Operation, operation } from '../api/operation.ts';
 import { flag, integer, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from '../sessions/session-response.ts';
-import { type DeviceRow, nameOf, parseName, readRows } from './device-records.ts';
+import { parseName, rowNames } from './device-names.ts';
+import { type DeviceRow, readRows } from './device-records.ts';
 import { DeviceEnding } from './end-device.ts';
 import { actFor } from './helpdesk-access.ts';
-import { applicationsIn, severalApplications } from './several-applications.ts';
+import { checkOneApplication } from './several-applications.ts';
 
 const PATH = '/v1/devices';
 const searchParameters = { user: text, db: integer, application: text, prefix: text };
@@ -56,9 +57,10 @@ export const deviceRoutes: readonly Operation[] = [
           ),
         ]),
       );
+      const nameOf = rowNames(rows);
       return json({
         user: search.user,
-        items: rows.map((row) => rowDocument(row, caller)),
+        items: rows.map((row) => rowDocument(row, nameOf(row), caller)),
         complete: isComplete,
         applications: applicationsOf(rows.map(([{ id }]) => id)),
         similarUsers: similar,
@@ -83,19 +85,14 @@ export const deviceRoutes: readonly Operation[] = [
           'the request must name one device, or all',
           'set device to a name from GET /v1/devices, or to all',
         );
-      if (device === 'all' && query.allApplications !== true) {
-        const applications = await actFor(caller, 'endDevices', query, (requester) =>
-          applicationsIn(selectionOf(requester, search), options),
-        );
-        if (applications.length > 1) throw severalApplications(applications);
-      }
       const name = device === undefined || device === 'all' ? undefined : parseName(device);
-      const deleted = await actFor(caller, 'endDevices', query, (requester) => {
+      const deleted = await actFor(caller, 'endDevices', query, async (requester) => {
         const selection = selectionOf(requester, search);
         const ending = new DeviceEnding(requester, search.user, options);
         if (name !== undefined) return ending.byName(name, selection);
         if (sessionId !== undefined) return ending.byId(sessionId, selection);
-        return selection.delete(options);
+        if (query.allApplications === true) return selection.delete(options);
+        return (await checkOneApplication(selection, 'application', options)).delete(options);
       });
       return json({ deleted });
     },
@@ -150,14 +147,14 @@ function checkSelectable({ service, principal }: Requester, action: string, sear
 }
 
 function selectionOf(requester: Requester, { db, ...filter }: Search): Selection {
-  return new Selection(requester, filter, db ?? 'all');
+  return new Selection(requester, filter, db ?? requester.principal.scope?.db ?? 'all');
 }
 
-function rowDocument(row: DeviceRow, caller: Requester): object {
+function rowDocument(row: DeviceRow, name: string, caller: Requester): object {
   const [{ id, db, key, state, agent, address, metadata }] = row;
   const time = (timeMs: number): string => formatTime(timeMs + wallOffsetOf(caller));
   return {
-    name: nameOf(row),
+    name,
     kind: key?.kind ?? 'session',
     state: state ?? null,
     count: row.length,

@@ -14,7 +14,8 @@ import {
   transitionsPrefixOf,
   unfinished,
 } from '@holdfast/protocol';
-import { type DeviceName, isNamed, recordsOf } from './device-records.ts';
+import { type DeviceName, namedAmong } from './device-names.ts';
+import { recordsOf } from './device-records.ts';
 
 /** How often a device is looked up again, because it got a new ID between the list and its deletion. */
 const ROUNDS_MAX = 5;
@@ -62,7 +63,7 @@ export class DeviceEnding {
       if (hasState || name.createdAt.includes(item.metadata.createdAt)) candidates.push(item);
     }
     const records = await recordsOf(this.#requester, this.#user, candidates, this.#options);
-    const ids = records.filter((record) => isNamed(name, record)).map(({ id }) => id);
+    const ids = namedAmong(name, records).map(({ id }) => id);
     return { ids, isSettled: records.length === candidates.length };
   }
 

@@ -4,6 +4,7 @@
  */
 import { Requester } from '@holdfast/frontend';
 import { type Failure, failureOf, RequestError, unfinished } from '@holdfast/protocol';
+import { SeveralApplications } from './several-applications.ts';
 
 /** The name under which the audit log records a caller that has announced no tool. */
 const TOOL = 'devices';
@@ -40,6 +41,7 @@ export async function actFor<T>(
   try {
     return await act(new Requester(service, { ...audited, role: 'app' }, undefined, sender));
   } catch (error) {
+    if (error instanceof SeveralApplications) throw error;
     const failure = failureOf(error);
     const safe = withoutIds(failure);
     if (safe !== failure) service.log('warn', `${action} failed for token ${principal.name} with ${failure.code}`);

@@ -7,7 +7,7 @@ import { wallOffsetOf } from './session-response.ts';
 
 const time: Parameter<FilterTime> = {
   schema: text.schema,
-  read: (given, name) => parseFilterTime(text.read(given, name), 'createdAfter', name, false),
+  read: (given, name) => parseFilterTime(text.read(given, name), 'createdAfter', name),
 };
 
 export const history = operation({

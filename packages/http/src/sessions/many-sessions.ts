@@ -1,6 +1,6 @@
 /** API operations on several or all sessions. */
 
-import { type FilterTime, inLogTime, itemDocument, toJson, txnDocument } from '@holdfast/api-json';
+import { inLogTime, itemDocument, toJson, txnDocument } from '@holdfast/api-json';
 import { Selection } from '@holdfast/client/internal';
 import type { Requester } from '@holdfast/frontend';
 import {
@@ -14,36 +14,35 @@ import {
 } from '@holdfast/protocol';
 import { fields, transaction } from '../api/content.ts';
 import { type Operation, operation } from '../api/operation.ts';
-import { databases, filterTime, flag, integer, type Parameter, text, type Values } from '../api/parameter.ts';
+import { databases, filterTime, flag, integer, text, type Values } from '../api/parameter.ts';
+import { checkOneApplication } from '../devices/several-applications.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from './session-response.ts';
 
 const PATH = '/v1/sessions';
-const filterWith = (time: Parameter<FilterTime>) =>
-  ({
-    prefix: text,
-    user: text,
-    tag: text,
-    shard: integer,
-    sizeBytesMin: integer,
-    sizeBytesMax: integer,
-    createdBefore: time,
-    createdAfter: time,
-    accessedBefore: time,
-    accessedAfter: time,
-    expiresBefore: time,
-    expiresAfter: time,
-    db: databases,
-  }) satisfies Record<keyof ListFilter | 'db', unknown>;
-const filter = filterWith(filterTime(false));
+const filter = {
+  prefix: text,
+  user: text,
+  tag: text,
+  shard: integer,
+  sizeBytesMin: integer,
+  sizeBytesMax: integer,
+  createdBefore: filterTime,
+  createdAfter: filterTime,
+  accessedBefore: filterTime,
+  accessedAfter: filterTime,
+  expiresBefore: filterTime,
+  expiresAfter: filterTime,
+  db: databases,
+} satisfies Record<keyof ListFilter | 'db', unknown>;
 
 function selectionOf(requester: Requester, { db, ...written }: Values<typeof filter>): Selection {
   const given = inLogTime(written, wallOffsetOf(requester), () => requester.service.clusterNowMs());
   checkQuery({ type: 'count', filter: given });
-  // A key prefix alone is searched in each database, but a scoped token may search only its own.
-  const isInEach = db === 'all' && given.user === undefined && given.prefix && !isInOtherDatabase(given.prefix);
-  const searched = isInEach ? (requester.principal.scope?.db ?? db) : db;
-  return new Selection(requester, given, searched);
+  const { user, prefix } = given;
+  // A key prefix is searched in each database, but a scoped token may search only its own.
+  const isInEach = (db === undefined ? user !== undefined : db === 'all') && prefix && !isInOtherDatabase(prefix);
+  return new Selection(requester, given, isInEach ? (requester.principal.scope?.db ?? 'all') : db);
 }
 
 export const manySessions: readonly Operation[] = [
@@ -78,17 +77,20 @@ export const manySessions: readonly Operation[] = [
     method: 'DELETE',
     path: PATH,
     summary: 'Deletes the sessions that match all filters; use `user` alone to log a user out everywhere',
-    query: filterWith(filterTime(true)),
+    query: { ...filter, allApplications: flag },
     takesReason: true,
     responses: { 'application/json': 'Deleted' },
-    async run({ requester, query, options }) {
+    async run({ requester, query: { allApplications, ...query }, options }) {
       if (Object.keys(query).every((name) => name === 'db') || query.prefix === '') {
         throw invalid(
           'a delete without a filter would remove every session',
           'specify a filter, such as user or prefix',
         );
       }
-      return json({ deleted: await selectionOf(requester, query).delete(options) });
+      let selection = selectionOf(requester, query);
+      if (query.user !== undefined && allApplications !== true)
+        selection = await checkOneApplication(selection, 'prefix', options);
+      return json({ deleted: await selection.delete(options) });
     },
   }),
   operation({

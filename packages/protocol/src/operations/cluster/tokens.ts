@@ -28,7 +28,7 @@ export const TOKENS_MAX = 256;
 export const REVOKED_TOKENS_MAX = 10_000;
 
 /** `root` and `local` stand for callers without a named token, and `default` is Redis's default user. */
-const reservedNames = ['root', 'local', 'default'];
+export const reservedTokenNames: readonly string[] = ['root', 'local', 'default'];
 const PREFIX_BYTES_MAX = 128;
 const DATABASE_MAX = 15;
 const KEY_BYTES = 32;
@@ -139,7 +139,7 @@ function checkName(name: string): void {
       'use 1 to 48 letters, digits, dashes or underscores, starting with a letter or digit',
     );
   }
-  if (reservedNames.includes(name.toLowerCase()))
+  if (reservedTokenNames.includes(name.toLowerCase()))
     throw invalid(`the token name ${name} is reserved`, 'use another name');
 }
 

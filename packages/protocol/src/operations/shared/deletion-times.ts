@@ -1,4 +1,4 @@
-/** Recognizes the numbers that a deletion must not take as milliseconds since 1970, because they would match everything. */
+/** Recognizes the numbers that must not be taken as milliseconds since 1970, because they would match everything or nothing. */
 import { invalid, type RequestError } from '../../errors.ts';
 
 /** The years 2000 and 2286. */
@@ -42,7 +42,7 @@ export function mistakenTime(
   hint = 'write it as 2026-11-23T06:20:00Z, or as 0 for the beginning of time',
 ): RequestError {
   const date = new Date(Math.min(Number(digits), DATE_MS_MAX)).toISOString();
-  return invalid(`${what} ${digits} counts as milliseconds since 1970, which is ${date}; nothing was deleted`, hint);
+  return invalid(`${what} ${digits} counts as milliseconds since 1970, which is ${date}`, hint);
 }
 
 /** Scripts write "always" as 0 or 1, as the turn of a year, or as a huge number that is round or all nines. */

@@ -1,0 +1,154 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Client } from '@holdfast/client';
+import { prefixOf } from '@holdfast/protocol';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { connectedIo } from './properties/commands.ts';
+
+const hex = (length: number): string => randomBytes(length).toString('hex').slice(0, length);
+
+describe('delete --user', function () {
+  this.timeout(60_000);
+  const server = useRedisNode({ token: randomBytes(32), auth: 'remote', http: { listen: '127.0.0.1:0' } });
+  const directory = useTemporaryDirectory();
+  const redis = server.connect();
+  const run = (line: string, io = connectedIo()) => io.run(`${line} --timeout 30s --node ${server.node.address}`);
+  const outcomeOf = async (line: string, io = connectedIo()) => {
+    const { exitCode, stdout } = await run(line, io);
+    return [exitCode, stdout.trim()];
+  };
+  let client: Client;
+  before(() => {
+    client = server.node.client();
+  });
+  beforeEach(() => redis.flushall());
+
+  const logIn = (start: string, db = 0, kind = 'd') =>
+    client.store(`${prefixOf(db)}${start}login:${kind}${hex(31)}`, '{}', { user: '42' });
+  const left = () => client.count({ user: '42' });
+  const commandsIn = (stderr: string): string[] => stderr.match(/(?<=^ {4})holdfast .*/gm) ?? [];
+
+  /** Runs `action` once, just before the command's first deletion. */
+  function beforeDeletion(action: () => Promise<unknown>) {
+    const io = connectedIo();
+    const { connect } = io;
+    let pending: typeof action | undefined = action;
+    io.connect = async (options) => {
+      const connected = await connect(options);
+      const execute = connected.execute.bind(connected);
+      connected.execute = (async (request, each) => {
+        if (/^(revoke|delete)-/.test(request.type)) {
+          await pending?.();
+          pending = undefined;
+        }
+        return execute(request, each);
+      }) as typeof execute;
+      return connected;
+    };
+    return io;
+  }
+
+  it('deletes nothing if several applications, tenants or databases match, and each choice ends only one', async () => {
+    const starts = ['blog:', 'shop:', 'shop:admin:', 'shop:@acme:', 'shop:@acme:admin:', 'shop:@beta:'];
+    await Promise.all([...starts.map((start) => logIn(start)), logIn('shop:', 2, 't')]);
+    for (const flags of ['', ' --prefix shop:', ' --db 0 --prefix shop:', ' --created-after 1h'])
+      assert.deepEqual(await outcomeOf(`delete --user 42${flags}`), [2, ''], flags);
+    const commands = commandsIn((await run('delete --user 42 --reason stolen')).stderr);
+    assert.deepEqual(JSON.parse((await run('delete --user 42 --json')).stderr).error.commands.length, commands.length);
+    assert.match(commands.pop() ?? '', /^holdfast delete --user 42 --reason stolen .* --all$/);
+    const counts = [await left()];
+    for (const choice of commands) {
+      for (const command of choice.split('; ')) {
+        const { exitCode, stderr } = await connectedIo().run(command.replace('holdfast ', ''));
+        assert.deepEqual([exitCode, stderr], [0, ''], command);
+      }
+      counts.push(await left());
+    }
+    assert.deepEqual(counts, [7, 6, 4, 2, 1, 0]);
+  });
+
+  it('ends several with --all, as do the calls that never refuse', async () => {
+    const http = (query: string) =>
+      fetch(`http://${server.node.http}/v1/sessions?user=42${query}`, { method: 'DELETE' });
+    for (const end of [
+      () => run('delete --user 42 --all'),
+      () => http('&allApplications'),
+      () => client.deleteByUser('42'),
+      () => redis.call('SESSION.DELUSER', '42'),
+    ]) {
+      await Promise.all([logIn('shop:@acme:'), logIn('shop:@beta:')]);
+      const refusal = await http('&prefix=shop:');
+      assert.match(await refusal.text(), /shop:@acme:login:.*shop:@beta:login:.*allApplications/);
+      assert.deepEqual([refusal.status, await left()], [400, 2]);
+      await end();
+      assert.equal(await left(), 0);
+    }
+    await logIn('shop:', 2);
+    assert.deepEqual(await (await http('&prefix=shop:')).json(), { deleted: 1 });
+    assert.equal((await run('delete --prefix shop: --all')).exitCode, 2);
+  });
+
+  it('is not refused for further guards, an impersonation in another tenant, or many records', async () => {
+    for (const start of ['shop:admin:', 'shop:admin-', 'shop:com.example.User:', 'shop:User:1f3c:'])
+      await logIn(start, 2);
+    await logIn('shop:@acme:', 2, 'i');
+    assert.deepEqual(await outcomeOf('delete --user 42'), [0, '5']);
+    await Promise.all(Array.from({ length: 1_100 }, (_, at) => logIn(at % 2 ? 'shop:api:' : 'shop:admin:', 2)));
+    await logIn('blog:', 2);
+    await client.store('\u00102:\u0011shop:\xff', 1, { user: '42' });
+    assert.deepEqual(await outcomeOf('delete --user 42'), [2, '']);
+    assert.deepEqual(await outcomeOf('delete --user 42 --prefix shop:'), [0, '1101']);
+  });
+
+  it("ends a thief's login that begins after its look, and spares and reports a stranger's", async () => {
+    await logIn('shop:');
+    assert.deepEqual(
+      await outcomeOf(
+        'delete --user 42',
+        beforeDeletion(() => logIn('shop:admin:')),
+      ),
+      [0, '2'],
+    );
+    await logIn('shop:');
+    assert.deepEqual(
+      await outcomeOf(
+        'delete --user 42',
+        beforeDeletion(() => logIn('blog:')),
+      ),
+      [10, '1'],
+    );
+    assert.match((await client.list({ user: '42' })).items[0]?.id ?? '', /^blog:/);
+  });
+
+  it("keeps to a token's scope and database, also for binary keys", async () => {
+    const file = join(directory, 'token');
+    writeFileSync(file, (await run('token create shop --role app --prefix shop: --db 2')).stdout, { mode: 0o600 });
+    await Promise.all([logIn('shop:'), logIn('blog:', 2), logIn('shop:', 2)]);
+    await client.store('\u00102:\u0011shop:\xff', 1, { user: '42' });
+    for (const deleted of ['2', '0'])
+      assert.deepEqual(await outcomeOf(`delete --user 42 --prefix shop: --token-file ${file}`), [0, deleted]);
+    assert.equal(await left(), 2);
+  });
+
+  it("exits with 10 for a session without a user, unless it is a visitor's, and ignores other keys", async () => {
+    const exitCodeBeside = async (key: string, value: string) => {
+      await redis.flushall();
+      await client.store(`sess:${hex(32)}`, {}, { user: '42' });
+      await redis.set(key, value);
+      return (await run('delete --user 42')).exitCode;
+    };
+    for (const value of ['{"passport":{"user":7}}', '{"account":42}', 'a:1:{s:2:"id";i:42;}', 'ZW5jcnlwdGVk'])
+      assert.equal(await exitCodeBeside(`sess:${hex(32)}`, value), 10, value);
+    for (const value of ['{"cookie":{},"cart":["book"]}', 'a:1:{s:6:"_token";s:1:"x";}'])
+      assert.equal(await exitCodeBeside(`sess:${hex(32)}`, value), 0, value);
+    assert.equal(await exitCodeBeside('cache:page', 'text'), 0);
+  });
+
+  it("does not take a transition's marker for a session", async () => {
+    await redis.set('shop:transition', '1');
+    assert.deepEqual(await outcomeOf('delete --user 42'), [0, '0']);
+  });
+});
