@@ -190,7 +190,10 @@ final class Records
     public function requireFirstTransition(?string $tenant = null, string $place = ''): void
     {
         if ($this->hasRunTransition($tenant, $place)) {
-            throw new LoginsException('the transition has run already. A second run would revive ended logins.');
+            throw new LoginsException(
+                'the transition has already run, or the package is already in use. Running it now would revive '
+                . 'ended logins, so let the remaining users log in again.',
+            );
         }
     }
 

@@ -348,7 +348,10 @@ class Logins:
         markers = [self._prefix_at(place) + name for place in sorted(ids_by_place, reverse=True)]
         plain_marker = f"{self._prefix}transition"
         if any(map(self._records.has_marker, {plain_marker, *markers})):
-            raise LoginsError("The transition has already run. Running it again would revive logins that have ended.")
+            raise LoginsError(
+                "The transition has already run, or the package is already in use. Running it now would revive "
+                "ended logins, so let the remaining users log in again."
+            )
         ttl_ms = math.ceil(lifetime_s * 1000)
         records = (
             NewRecord(self._transition_key(User(one, place)), one, record_value(), ttl_ms, ttl_ms)

@@ -186,4 +186,4 @@ class ServerRecords:
         return self.exist([key])
 
     def set_marker(self, key: str) -> None:
-        self._send("SET", key, "1")
+        self._send("SET", key, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))

@@ -41,7 +41,7 @@ module Holdfast
       def rename(key, new_key, user) = call('SESSION.RENAME', key, new_key, user) == 1
       def delete(key, reason) = call('SESSION.END', key, *option('REASON', reason)) == 1
       def set?(key) = call('EXISTS', key) == 1
-      def set(key) = call('SET', key, '1')
+      def set(key) = call('SET', key, Time.now.utc.strftime('%FT%TZ'))
       def list(user, prefix) = call('SESSION.LIST', user, 'PREFIX', prefix, 'WITHVALUES', 'WITHSTATE', 'WITHADDRESSES')
 
       def delete_user(user, prefix, reason, except = nil)

@@ -14,7 +14,8 @@ module Holdfast
       # Returns the number of records. `name` is that of a tenant whose users the application's function names.
       def run(name)
         if [nil, name].uniq.any? { |one| @records.transition_done?(name: one) }
-          raise Error, 'The transition has already run. A second run would revive ended logins.'
+          raise Error, 'The transition has already run, or the gem is already in use. Running it now would revive ' \
+                       'ended logins, so let the remaining users log in again.'
         end
 
         counts = {}

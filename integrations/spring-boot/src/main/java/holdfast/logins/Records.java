@@ -166,7 +166,9 @@ final class Records {
     var plainMarker = properties.prefix() + "transition";
     var marker = tenant == null ? plainMarker : plainMarker + ":" + tenant;
     if (server.send("GET", plainMarker) != null || server.send("GET", marker) != null) {
-      throw new LoginsException("the transition has run already. Another run would revive logins that have ended.");
+      throw new LoginsException(
+          "the transition has already run, or the starter is already in use. Running it now would revive ended logins,"
+              + " so let the remaining users log in again.");
     }
     var lifetimeMs = "" + lifetime.toMillis();
     var threads = Executors.newFixedThreadPool(TRANSITION_THREADS);
