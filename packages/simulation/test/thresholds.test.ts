@@ -102,6 +102,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.loginEvictionsPerWrite': { workload: 'policies', nodes: 1 },
   'redis.loginLimitAttempts': { workload: 'policies', nodes: 1 },
   'redis.loginRecordsPerReply': { workload: 'policies', nodes: 1 },
+  'redis.markerRecheckMs': { workload: 'policies', nodes: 1 },
+  'redis.markersRememberedMax': { workload: 'policies', nodes: 1 },
   'redis.trackedKeys': { workload: 'caching' },
   'redis.entryInvalidations': { workload: 'caching' },
   'frontend.clientBytesMin': { workload: 'strings', faults: ['memory-pressure'] },

@@ -10,18 +10,22 @@ import { beginWindow, type CallerPorts } from './caller.ts';
 import type { Inputs } from './inputs.ts';
 
 const LIST_ITEMS = 8;
+/** A key that FLUSHDB must keep. */
+const LOGIN_RECORD = `shop:login:d${'0'.repeat(31)}`;
 
 /** Requests that create sessions, mostly with a user and no TTL. A few create lists, to cover paged collections. */
 export function population(inputs: Inputs): Request[] {
   const { random, state } = inputs;
-  const ids = [0, 1].flatMap((database) => inputs.keys.map((key) => idOf(database, Buffer.from(key))));
+  const keys = [...inputs.keys, LOGIN_RECORD];
+  const ids = [0, 1].flatMap((database) => keys.map((key) => idOf(database, Buffer.from(key))));
   const share = random.pick([0.2, 0.7]);
   return ids
     .filter((id) => state.get(id) === undefined && random.chance(share))
     .map((id) => {
       const ttlMs = random.chance(0.3) ? inputs.ttlMs() : null;
-      if (random.chance(0.05)) return list(inputs, id, ttlMs);
-      const user = random.chance(0.8) ? inputs.user() : null;
+      const isRecord = id.endsWith(LOGIN_RECORD);
+      if (!isRecord && random.chance(0.05)) return list(inputs, id, ttlMs);
+      const user = isRecord || random.chance(0.8) ? inputs.user() : null;
       return { ...storeCommand(id, encodeValue({ [inputs.name()]: inputs.serial() }), {}), user, ttlMs };
     });
 }

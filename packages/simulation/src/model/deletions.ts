@@ -31,7 +31,7 @@ export function covers(deletion: Deletion, id: string, session: Session): boolea
 }
 
 /** The simulated clients write no marker, so each key with that name is the server's. */
-function isLoginData(id: string, { user }: Session): boolean {
+export function isLoginData(id: string, { user }: Session): boolean {
   return user === null ? id.endsWith(':transition') : /login:[dit][0-9a-f]{31}$/.test(id);
 }
 

@@ -238,7 +238,7 @@ export class Model {
     if (id !== undefined && (reply.ok || !isRetryable(reply.failure))) this.#applied.add(id);
     if (command.type === 'restore-commit') this.#followCommit(command.restoreId, step);
     else if (command.type === 'drop-tombstones') this.#followCutoff(step);
-    else if (command.type === 'flush') this.oracle.flushed();
+    else if (command.type === 'flush') this.oracle.flushed(command.sparesLogins === true);
     else if (command.type === 'set-wall-offset')
       this.#history.add({ ...this.#history.at(), wallOffsetMs: command.wallOffsetMs });
     else if (command.type === 'set-policy' || command.type === 'remove-policy') this.#followPolicy(command, step);
@@ -352,6 +352,7 @@ export class Model {
       }
       return;
     }
+    for (const { id, cause } of causes) if (cause === 'flush') this.oracle.checkFlushOf(id);
     const keyspace = new PlainKeyspace(this.#history.at());
     const write = new Write(this.#history.at(), step.revision);
     write.causeOfDelete = (id, { user }) => causeInEffects(command, id, user);

@@ -16,7 +16,7 @@ import { sinceVersion } from '@holdfast/protocol';
 import { tombstoneRetention } from '@holdfast/sessions';
 import { Violation } from '../invariants/violation.ts';
 import { show } from './compare.ts';
-import { covers, type Deletion } from './deletions.ts';
+import { covers, type Deletion, isLoginData } from './deletions.ts';
 import { type History, isLive, type Position, type Session } from './history.ts';
 import { isLoginIn } from './restored-logins.ts';
 
@@ -117,9 +117,20 @@ export class RestoreOracle {
   /**
    * Records that a flush was applied. Which keys it may delete is taken from the clients' pending flushes, because a
    * bug could put a wrong scope in the log.
+   * @param sparesLogins false at state machine version 10, where a restore applies a FLUSHDB to login records too
    */
-  flushed(): void {
-    for (const deletion of this.#flushes) this.#logged.push({ position: this.#history.position, deletion });
+  flushed(sparesLogins: boolean): void {
+    for (const flush of this.#flushes) {
+      const deletion = sparesLogins ? flush : { ...flush, isFlushdb: false };
+      this.#logged.push({ position: this.#history.position, deletion });
+    }
+  }
+
+  /** Checks that only a FLUSHALL deletes a login record or a marker. @throws {Violation} */
+  checkFlushOf(id: string): void {
+    const session = this.#history.at().get(id);
+    if (session && isLoginData(id, session) && ![...this.#flushes].some((flush) => covers(flush, id, session)))
+      throw new Violation('effects match the model', `a FLUSHDB deletes ${show(id)}`);
   }
 
   /** Records acknowledged deletions, and checks that no restore undid them while in flight. @throws {Violation} */
