@@ -95,6 +95,18 @@ describe('the SESSION commands', () => {
     for (const options of [[], limit]) await assert.rejects(cache.call(...created('shop:a', '1', ...options)), /cache/);
   });
 
+  it("keep a scoped token's records and marker in FLUSHDB, but not in FLUSHALL", async () => {
+    const password = await cluster.createToken('blog', { role: 'app', prefix: 'blog:', db: 6 });
+    const blog = (await cluster.addProxy()).connect({ db: 6, password });
+    const keyOf = (letter: string): string => `blog:login:${letter}${'0'.repeat(31)}`;
+    for (const key of [keyOf('d'), 'blog:sess:1']) await blog.call(...created(key, '1'));
+    await blog.flushdb();
+    assert.deepEqual((await blog.keys('*')).sort(), [keyOf('d'), 'blog:transition']);
+    await assert.rejects(blog.call(...created(keyOf('t'), '1')), /the transition is closed/);
+    await blog.flushall();
+    assert.equal(await blog.dbsize(), 0);
+  });
+
   it('serve a cluster client, with keys in different slots', async () => {
     const { port } = await cluster.addProxy({ clusterMode: {} });
     const options = { clusterRetryStrategy: () => null, redisOptions: { password: cluster.rootSecret } };

@@ -77,7 +77,11 @@ export const removals: readonly Removal[] = [
     'if (!login.isImpersonation) await',
     'if (false) await',
   ]),
-  removal('transition', 'the refusal of a second run', [records, "if (await this.#send('GET', key))", 'if (false)']),
+  removal('rule-15', "the refusal of a tenant's second run", [
+    records,
+    "if (await this.#send('GET', key))",
+    'if (false)',
+  ]),
   removal('rule-12', 'the check in the store', [store, 'if (await guard.admits(', 'if (true || await guard.admits(']),
   removal('sockets', 'the option store', ['src/middleware.ts', 'guardStore(options.store, guard);', ';']),
   removal('round-trips', "reusing the store's check", [store, 'checked.set(session, state);', ';']),
