@@ -4,7 +4,6 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
-import { loginKeyOf, markerOf } from '@holdfast/protocol';
 import type { Redis } from 'ioredis';
 import { inParallel } from '../../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../cluster-process.ts';
@@ -87,7 +86,7 @@ export async function proveRecordSizes(count: number): Promise<void> {
   using redis = redisOf(node).on('error', () => {});
   await report('empty');
   await createRecords(redis, count);
-  await redis.del(markerOf(loginKeyOf(keyOf(0))?.applicationPrefix ?? ''));
+  await redis.del('shop:transition');
   assert.equal(await redis.dbsize(), count);
   await report(`${count} records`);
   for (let from = 0; from < count; from += 1_000)

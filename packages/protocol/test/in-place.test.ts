@@ -1,13 +1,17 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { boolean, type Codec, integerOrNull, request, text } from '../src/bytes/parts.ts';
+import { boolean, type Codec, integerOrNull, request, text, trailing } from '../src/bytes/parts.ts';
 import { encodeArray, problemOf, setText, textAt, withLegacyText } from '../src/index.ts';
 import { type GetQuery, get } from '../src/operations/sessions/get.ts';
 import { type TouchCommand, touch } from '../src/operations/sessions/touch.ts';
 
 const ids = fc.oneof(fc.string({ maxLength: 300, size: 'max' }), fc.string({ unit: 'grapheme' }));
-const anyGet = request<Omit<GetQuery, 'skipsCollection'>>('get', { id: text, stale: boolean });
+const anyGet = request<Omit<GetQuery, 'skipsCollection'>>('get', {
+  id: text,
+  stale: boolean,
+  noTouch: trailing(boolean),
+});
 const anyTouch = request<TouchCommand>('touch', { id: text, ttlMs: integerOrNull });
 
 function outcomeOf({ decode }: Pick<Codec<unknown>, 'decode'>, bytes: Uint8Array): unknown {

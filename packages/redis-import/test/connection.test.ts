@@ -58,9 +58,9 @@ describe('a connection to Redis', () => {
     await until('a PING is denied', async () => JSON.stringify(await server.redis.acl('LOG')).includes('"ping"'));
     const key = Buffer.of(0xff, 0, 0x0d, 0x0a, 0x80);
     await server.redis.mset('other', '1', key, '1');
-    await until('the key is reported', () => changes.length > 0);
+    await until('the key is reported', async () => changes.length > 0);
     await server.redis.flushall();
-    await until('the flush is reported', () => changes.length > 1);
+    await until('the flush is reported', async () => changes.length > 1);
     assert.deepEqual(changes, [key, null]);
   });
 

@@ -69,7 +69,7 @@ describe('export', () => {
   it('reads from a node of 0.11.0, which counts every access', async () => {
     await holdfast().sadd('set', 'a');
     const old = t.intercept(async (request) => {
-      if ('noTouch' in request) throw new RequestError({ code: 'VALIDATION', problem: 'malformed' });
+      if ('noTouch' in request) throw new RequestError({ code: 'VALIDATION', problem: 'malformed', hint: '' });
       return request;
     });
     await t.followExport(() => holdfast().set('later', '1'), old);

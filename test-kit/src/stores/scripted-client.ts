@@ -7,7 +7,7 @@ import { metadata } from '../metadata.ts';
 
 type Fields = Record<string, unknown>;
 
-export function errorOf(code: FailureCode, cause?: unknown): RequestError {
+function errorOf(code: FailureCode, cause?: unknown): RequestError {
   return new RequestError({ code, problem: '', id: '', user: '', addresses: [], requestId: 'earlier' } as Failure, {
     cause,
   });

@@ -42,8 +42,7 @@ export const networkTests: StressTests = {
   },
   'name-servers': {
     does: 'Resolves names through failing, refusing, silent and slow name servers, restarts a cluster behind one, and times that beside dns.lookup. Needs root. Options: --only, --clone.',
-    passesIf:
-      'every lookup agrees with getent, and the restarted nodes serve, sooner than with dns.lookup',
+    passesIf: 'every lookup agrees with getent, and the restarted nodes serve, sooner than with dns.lookup',
     minutes: 2,
     program: 'e2e/src/networks/name-servers-main.ts',
     smoke: '--only lookups,restart',

@@ -43,7 +43,7 @@ const response = message(
     isRecovering: added(boolean),
   }),
 );
-export const pingProtocol: Protocol<object, 'members'> = {
+const pingProtocol: Protocol<object, 'members'> = {
   id: '/holdfast/ping/1',
   callers: 'members',
   request: ping,

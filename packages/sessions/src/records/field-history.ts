@@ -12,7 +12,7 @@ import type { FieldRevision } from '../types.ts';
 import { headAt, headFlags, labelsEnd, type ViewedBytes } from './record-codec.ts';
 
 /** The longest field name whose length fits into 16 bits. */
-export const FIELD_NAME_BYTES_MAX = 0xffff;
+const FIELD_NAME_BYTES_MAX = 0xffff;
 
 const LENGTH_BYTES = 2;
 const REVISION_BYTES = 8;
