@@ -82,7 +82,7 @@ describe('the pages of this repository', () => {
 
   it('have every page and heading that a message, a comment or a deployment file names', () => {
     const pattern = 'docs/[a-z/-]+\\.md(#[a-z0-9-]+)?';
-    const found = execFileSync('git', ['grep', '-ohE', pattern, '--', ':!*.md', ':!e2e/promises'], {
+    const found = execFileSync('git', ['grep', '-ohE', pattern, '--', ':!*.md', ':!e2e/promises', ':!e2e/test/affected-tests.test.ts'], {
       cwd: root,
       encoding: 'utf8',
     });

@@ -20,9 +20,9 @@ const rightsOfRoles = {
 const operationRights: Partial<Record<AccessLevel, string>> = {
   monitor:
     'status members overview stats check keys slowlog list-quotas list-policies time redis-status redis-read redis-call',
-  read: 'get meta read-members list count history history-since watch redis-write redis-get redis-watch redis-changes redis-subscribe redis-receive redis-stream-update redis-stream-read',
+  read: 'get meta read-members list count history history-since watch redis-write redis-get redis-watch redis-changes redis-stream-update redis-stream-read',
   write:
-    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged deletion-report revoke-sessions revoke-keys set-user set-tags txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish redis-publish-batch',
+    'store touch touch-due persist patch save increment regenerate take delete delete-by-user delete-unchanged deletion-report revoke-sessions revoke-keys set-user set-tags txn load-members cleanup redis-set redis-expire redis-flush redis-begin-flush redis-publish-batch',
 };
 const monitorRoutes = ['/v1/cluster', '/v1/cluster/stream', '/v1/stats', '/v1/slowlog', '/v1/openapi.json'];
 const adminCommands = [

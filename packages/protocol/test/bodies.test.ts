@@ -254,8 +254,8 @@ describe('bodies', () => {
     assert.deepEqual([21, 90, 145, 146].map(operationOf), ['set-quota', 'list-quotas', 'quota-baseline', 'evict']);
     assert.deepEqual([22, 87, 91, 148].map(operationOf), ['restore-copy', 'slowlog', 'time', 'set-wall-offset']);
     assert.deepEqual(
-      [40, 41, 42, 43, 44, 110, 111, 112, 113, 114, 115, 116, 117, 118, 119, 120, 121].map(operationOf),
-      'write set expire flush begin-flush status read watch changes subscribe receive publish call publish-batch stream-update stream-read get'
+      [40, 41, 42, 43, 44, 110, 111, 112, 113, 117, 118, 119, 120, 121].map(operationOf),
+      'write set expire flush begin-flush status read watch changes call publish-batch stream-update stream-read get'
         .split(' ')
         .map((name) => `redis-${name}`),
     );

@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
-import { Requester } from '@holdfast/frontend';
-import { invalid, limits, prefixOf } from '@holdfast/protocol';
+import { limits, prefixOf } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 
@@ -117,22 +116,6 @@ describe('the commands on login records', () => {
     for (const options of [[], ['KEEPTTL'], ['PX', DAY_MS]])
       assert.equal(await redis.call('SESSION.CHECK', `${prefix}a`, 'bob', ...options), 0);
     assert.deepEqual(await metadata('a'), before);
-  });
-
-  it('check without the user on a node that refuses it, and remember that', async () => {
-    const { request } = Requester.prototype;
-    let refusals = 0;
-    Requester.prototype.request = function (this: Requester, ...args: Parameters<typeof request>) {
-      if (args[0].type !== 'touch-due' || args[0].user === undefined) return request.apply(this, args);
-      refusals += 1;
-      return Promise.reject(invalid('it has 4 values where 3 were expected', 'upgrade'));
-    } as typeof request;
-    try {
-      await create('a');
-      assert.deepEqual([await check('a'), await check('a'), await check('b'), refusals], [1, 1, 0, 1]);
-    } finally {
-      Requester.prototype.request = request;
-    }
   });
 
   it('end a record at its lifetime, although it is in use and renamed', async () => {

@@ -24,6 +24,7 @@ class FloodedNode {
   readonly clock = new ManualClock();
   readonly memory = { budgetBytes: 256 * MEBIBYTE, dirtyAccessBytes: 0 };
   readonly restores = { isMoving: false };
+  readonly history = { isTurnedOff: false };
   readonly conf = { voters: [1] };
   appliedIndex = 0;
   dirtyBytes = 0;
