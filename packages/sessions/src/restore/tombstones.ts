@@ -110,7 +110,10 @@ export class Tombstones {
     this.#table.entries.freeMemory();
   }
 
-  /** Records that an expiry was shortened, since a backup may hold the longer one. An expiry in the past is a deletion. */
+  /**
+   * Records that an expiry was shortened, since a backup may hold the longer one. An expiry in the past is a deletion. So
+   * is the loss of a session's user, which ends that user's login.
+   */
   changed(before: SessionRecord, after: SessionRecord, timeMs: number, version: number): void {
     if (version < sinceVersion.latestExpiry || isReserved(before.id, version)) return;
     const hasEnded = !isLive(before, timeMs) || (version >= sinceVersion.mergeRule && !isLive(after, timeMs));
@@ -118,6 +121,8 @@ export class Tombstones {
       this.removed(before, after.revision, timeMs, version);
       return;
     }
+    if (version >= sinceVersion.userTombstones && before.user !== null && before.user !== after.user)
+      this.removed(before, this.#state.revision + 1, timeMs, version);
     const untilMs = restorableUntil(before, timeMs);
     if (untilMs <= restorableUntil(after, timeMs) || isPartOfCreation(before, after, timeMs, version)) return;
     const earlier = this.get(before, timeMs);

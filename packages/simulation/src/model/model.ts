@@ -454,7 +454,7 @@ export class Model {
     this.#history.add({ ...this.#history.at(), policies: this.policies.afterDrops(dropped) }, changes, deletions);
     this.policies.noteDeletions(deletions, revision);
     this.endings.add(ended, identity?.actor);
-    this.oracle.written(named, changes, byUser);
+    this.oracle.written(named, changes, byUser, ended);
     for (const { cause, ...event } of events) {
       const hasDetails = cause !== undefined && version >= sinceVersion.eventDetails;
       this.events.push({ ...event, revision, ...(hasDetails && { cause, ...identity?.actor }) });

@@ -2,6 +2,7 @@
  * Checks restores against the manual's guarantees:
  *
  * - A session that was deleted after the backup stays deleted, unless the operator includes deleted sessions.
+ *   A session that has lost its user counts as deleted.
  * - Once the restore has registered with the cluster, it undoes no newly acknowledged deletion (by ID, by user or by
  *   flush, within its scope), even of a session that exists only in the backup.
  * - A login with a limit of one session and `drop-oldest` counts as such a deletion, within the limit's prefix.
@@ -17,6 +18,7 @@ import { tombstoneRetention } from '@holdfast/sessions';
 import { Violation } from '../invariants/violation.ts';
 import { show } from './compare.ts';
 import { covers, type Deletion, isLoginData } from './deletions.ts';
+import type { Ended } from './endings.ts';
 import { type History, isLive, type Position, type Session } from './history.ts';
 import { isLoginIn } from './restored-logins.ts';
 
@@ -83,6 +85,7 @@ export class RestoreOracle {
     named: readonly string[],
     changes: ReadonlyMap<string, Session | undefined>,
     byUser: readonly Deletion[],
+    ended: readonly Ended[],
   ): void {
     const { position } = this.#history;
     const [before, after] = [this.#history.at(position - 1), this.#history.at(position)];
@@ -90,6 +93,10 @@ export class RestoreOracle {
     const isExact = after.version >= sinceVersion.mergeRule;
     for (const deletion of byUser)
       this.#logged.push({ position, deletion: isExact ? deletion : { ...deletion, scope: undefined } });
+    for (const { id, session, cause } of after.version >= sinceVersion.userTombstones ? ended : []) {
+      if (cause === 'user-removed' && session.user !== null)
+        this.#logged.push({ position, deletion: { id }, removed: session });
+    }
     for (const id of new Set([...named, ...changes.keys()])) {
       const [old, now] = [before.get(id), after.get(id)];
       // Before version 6, deleting a new key by setting an expiry in the past may leave no tombstone.
