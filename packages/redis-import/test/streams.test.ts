@@ -116,7 +116,6 @@ describe('the migration of streams', function () {
       await t.export(
         t.intercept(async (request) => {
           if (request.type !== 'read-members') return request;
-          assert.equal(request.entriesOnly, false, 'a node of 0.11.0 reads no stream without the field');
           if (request.offset === 0 || pages++ > 0) return request;
           await addToStream(t.target, 'large', awkward, 'more');
           // Rows are repeated if new ones sort before the offset.
@@ -124,6 +123,14 @@ describe('the migration of streams', function () {
         }),
       );
       await assertEqual('large');
+    });
+
+    it('gets no stream without entriesOnly, which a command of 0.11.0 sends only after that refusal', async () => {
+      await send(t.target, 'XADD s 1 f v');
+      const omitting = t.intercept(async (request) =>
+        request.type === 'read-members' ? { ...request, entriesOnly: undefined, noTouch: undefined } : request,
+      );
+      await assert.rejects(t.export(omitting), { code: 'NOT_SUPPORTED' });
     });
 
     it("changes Redis's own streams only with replaceStreams", async () => {
