@@ -77,6 +77,7 @@ export class FakeCluster {
     if (request.type === 'time') return { logTimeMs: nowMs, wallOffsetMs: 0 };
     if (request.type === 'watch') return { next: { revision: revision + 1 + revisionJump, order: 0 } };
     if (request.type === 'stats') return { totalSessions: info.sessions };
+    if (request.type === 'list') return this.machine.list(request as RequestOf<'list'>);
     if (request.type === 'list-policies') return { items: policies.list(nowMs) };
     if (request.type === 'list-quotas') return { items: quotas.list() };
     if (request.type === 'restore-status') {

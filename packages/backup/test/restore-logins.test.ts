@@ -120,6 +120,15 @@ describe('the logins of a backup', () => {
       assert.deepEqual(cluster.settings.quotas, []);
     });
 
+    for (const mode of [undefined, 'merge'] as const) {
+      it(`get their quotas in a cluster that holds only markers, in ${mode ?? 'the default'} mode`, async () => {
+        cluster.store(nowMs, ...Array.from({ length: 150 }, (_, i) => `shop:@${i}:transition`));
+        const { restoredSettings } = await restore({ keepLogins: true, mode });
+        assert.deepEqual(restoredSettings, { policies: [policy], quotas: [quota] });
+        await assert.rejects(restore({ keepLogins: true, mode: undefined }), /the cluster holds 157 sessions/);
+      });
+    }
+
     it('replace no policy of the cluster', async () => {
       const own = { ...policy, stayDeletedMs: 1_000 };
       cluster.apply(nowMs, { type: 'set-policy', ...own });
@@ -147,6 +156,14 @@ describe('the logins of a backup', () => {
       assert.deepEqual(present(), [record, 'app:cart', ...others]);
       assert.deepEqual([cluster.settings.policies, omittedSettings], [[], { policies: [policy], quotas: [] }]);
     });
+
+    for (const user of [null, 'bob']) {
+      it(`stay ended if a write has ${user ? 'changed' : 'removed'} their user`, async () => {
+        cluster.apply(nowMs, store('ann', { user }), store('counter', { user: 'eve' }));
+        assert.equal((await restore({ mode: 'replace', chooseLogins: assert.fail })).skippedDeleted, 1);
+        assert.deepEqual(present(), [record, 'app:cart', ...others]);
+      });
+    }
 
     it('need a choice after another restore, until the next backup', async () => {
       await restore({ mode: 'replace', endLogins: true });
