@@ -134,7 +134,7 @@ describe('the release check', () => {
     assert.match((await check(steps, '--verdict')).join(), /^exit 1: ,.*^not run +one\nDOES NOT HOLD: 0 of 1/ms);
   });
 
-  it('repeats what failed, was skipped or changed its files, and reports a flaky step', async () => {
+  it('repeats what failed, was skipped or changed its files, and fails a flaky step', async () => {
     const firstTime = (command: string): string => `test -e "$OUT/mended" || { ${command}; }`;
     const steps = [
       step('fails', `echo $SEED >> "$OUT/seeds"; ${firstTime('echo the reason; false')}`),
@@ -151,9 +151,9 @@ describe('the release check', () => {
     );
     writeFileSync(join(scratch, 'mended'), '');
     const [again, verdict] = await check(steps);
-    assert.equal(again, 'exit 0: fails lacks mocha edits');
+    assert.equal(again, 'exit 1: fails lacks mocha edits');
     const [, log = ''] =
-      /^flaky +fails: (.*)\nholds: 5 of 5 .* 1 of them only after failing/m.exec(verdict) ?? assert.fail(verdict);
+      /^flaky +fails: (.*)\nDOES NOT HOLD: 5 of 5 .* 1 of them only after failing/m.exec(verdict) ?? assert.fail(verdict);
     assert.match(readFileSync(log, 'utf8'), /^the reason$/m);
     assert.match(read('seeds'), /^(\d+)\n\1\n$/);
   });

@@ -55,9 +55,9 @@ export async function runCheck({ root, harness, prepare, ...check }: Check, args
     const { lanes, minutes } = options;
     await runSteps(selected, { root, commit, records, lanes, minutes, ...machine, signal: interruption.signal, print });
   }
-  const verdict = verdictOf(selected, records, options.lanes).join('\n');
-  print(selected.length === steps.length ? verdict : `${verdict} (only ${options.only}, not the whole release check)`);
-  return interruption.signal.reason ?? (open().length === 0 ? 0 : 1);
+  const { holds, text } = verdictOf(selected, records, options.lanes);
+  print(selected.length === steps.length ? text : `${text} (only ${options.only}, not the whole release check)`);
+  return interruption.signal.reason ?? (holds ? 0 : 1);
 }
 
 function refuse(problems: readonly string[]): number {

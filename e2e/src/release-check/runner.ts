@@ -12,7 +12,7 @@ import { runShell } from './shell.ts';
 import type { KeyedStep, Step } from './step.ts';
 
 /** These would narrow a test, or turn off its criteria of speed. */
-const narrowing = /^(HOLDFAST_(?!TEST_INSTALL$)|VALKEY_UNITS$|BULLMQ_FILES$)/;
+const narrowing = /^(HOLDFAST_(?!TEST_INSTALL$)|MOCHA_OPTIONS$|VALKEY_UNITS$|BULLMQ_FILES$)/;
 
 export interface Run {
   readonly root: string;

@@ -7,8 +7,14 @@ function minutesOf(steps: readonly KeyedStep[], lanes: number): number {
   return Math.ceil(steps.reduce((sum, { isAlone, minutes }) => sum + (isAlone ? minutes : minutes / lanes), 0));
 }
 
-/** One line for each step that is open or flaky, and then the verdict. */
-export function verdictOf(steps: readonly KeyedStep[], records: Records, lanes: number): string[] {
+interface Verdict {
+  /** Every step has passed, and none has failed on the same content. */
+  readonly holds: boolean;
+  /** One line for each step that is open or flaky, and then the totals. */
+  readonly text: string;
+}
+
+export function verdictOf(steps: readonly KeyedStep[], records: Records, lanes: number): Verdict {
   const open = steps.filter((step) => !records.hasPassed(step));
   const missing = open.map((step) => {
     const last = records.attemptsOf(step).at(-1);
@@ -23,5 +29,7 @@ export function verdictOf(steps: readonly KeyedStep[], records: Records, lanes: 
     ...(flaky.length > 0 ? [`${flaky.length} of them only after failing on the same content`] : []),
     ...(open.length > 0 ? [`and the others take about ${minutesOf(open, lanes)} min`] : []),
   ];
-  return [...missing, ...flaky, `${open.length === 0 ? 'holds' : 'DOES NOT HOLD'}: ${counts.join(', ')}`];
+  const holds = open.length === 0 && flaky.length === 0;
+  const totals = `${holds ? 'holds' : 'DOES NOT HOLD'}: ${counts.join(', ')}`;
+  return { holds, text: [...missing, ...flaky, totals].join('\n') };
 }
