@@ -138,6 +138,8 @@ export interface Framework {
   readonly requests?: Readonly<Record<string, Request>>;
   /** Its URLs lead to proxies in cluster mode, whose blocks replace the manual's plain ones. */
   readonly isCluster?: boolean;
+  /** A hook ends the other logins with `SESSION.DELUSER` when a new password is saved, before the request renews its own. */
+  readonly endsAtSavedPassword?: boolean;
   /** For each case that does not apply, the reason. */
   readonly notApplicable?: Readonly<Partial<Record<CaseName, string>>>;
   /** The cases of rules that the package does not follow yet. Its page in the manual says what is missing. */

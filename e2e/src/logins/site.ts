@@ -20,6 +20,9 @@ const userPositions: Readonly<Record<string, number>> = {
   'SESSION.RENAME': 3,
   'SESSION.LIST': 1,
   'SESSION.DELUSER': 1,
+  'SESSION.DEVICES': 1,
+  'SESSION.ENDDEVICE': 1,
+  'SESSION.ENDOTHERS': 1,
 };
 
 type Change = (urls: Urls) => Partial<Settings>;

@@ -59,6 +59,20 @@ export async function roundTrips(site: Site): Promise<void> {
     const names = watch.commands.map(([name]) => name);
     assert.deepEqual(names, ['SESSION.CHECK', 'SESSION.CHECK'], 'each of two pages must cost one command');
   }
+
+  const laptop = await first.addDevice(ann);
+  const { id } = (await first.list(laptop)).find(({ isCurrent }) => !isCurrent) ?? assert.fail('no other device');
+  const commands = { list: 'SESSION.DEVICES', [`end/${id}`]: 'SESSION.ENDDEVICE', others: 'SESSION.ENDOTHERS' };
+  for (const [route, command] of Object.entries(commands)) {
+    using watch = site.watch(ann, await site.keys(ann));
+    await first.call(laptop, route);
+    const sent = watch.commands.filter(([name]) => name !== 'SESSION.CHECK');
+    assert.deepEqual(
+      sent.map((words) => [words[0], words.includes('CALLER')]),
+      [[command, true]],
+      `besides its check, /${route} must cost one command, which names its caller`,
+    );
+  }
 }
 
 export async function parallelLogins(site: Site): Promise<void> {

@@ -18,7 +18,7 @@ export async function logout(site: Site): Promise<void> {
   const keys = await site.keys(ann);
   assert.equal(keys.length, 1, 'a logout left its record');
   if (!site.framework.isCluster) {
-    const isEnding = ([name = '', key]: readonly string[]) => /^(DEL|SESSION\.END)$/.test(name) && key === keys[0];
+    const isEnding = ([name, key]: readonly string[]) => name === 'SESSION.END' && key === keys[0];
     using _ = site.servers.tap.watch(isEnding, true);
     assertError(await second.send(laptop, 'logout'), 'a logout that could not delete its record');
   }

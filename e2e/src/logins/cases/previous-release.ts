@@ -1,4 +1,4 @@
-/** A rolling upgrade, in which the packages and proxies of this release and of the previous one serve the same users. */
+/** A rolling upgrade, in which this release and the previous one serve the same users. Proxies are upgraded before packages. */
 import assert from 'node:assert/strict';
 import { builtRelease } from '../../built-release.ts';
 import { commandIn } from '../../cluster-process.ts';
@@ -7,6 +7,7 @@ import { type Account, type App, remembered } from '../app.ts';
 import type { Browser } from '../browser.ts';
 import type { Urls } from '../servers.ts';
 import { DEVICES_MAX, type Site } from '../site.ts';
+import { assertError } from './rules.ts';
 
 export async function previousRelease(site: Site): Promise<void> {
   const release = await builtRelease();
@@ -21,7 +22,7 @@ export async function previousRelease(site: Site): Promise<void> {
   await using oldOnNew = await spawnOld(throughNew);
   await using newOnOld = await site.spawn(throughOld);
   await using newOnNew = await site.spawn(throughNew);
-  const named = { oldOnOld, oldOnNew, newOnOld, newOnNew };
+  const named = { oldOnOld, oldOnNew, newOnNew };
   const apps = await Promise.all(Object.values(named).map((app) => app.listening()));
 
   /** Every instance also saves the session, so that the next one reads what it has written. */
@@ -32,7 +33,7 @@ export async function previousRelease(site: Site): Promise<void> {
     }
   };
   for (const [index, [name, app]] of Object.entries(named).entries()) {
-    const other = apps.at(-1 - index) as App;
+    const other = apps.at(index - 1) as App;
     const [ann, admin] = [await app.register(), await app.register('admin')];
     const [laptop, phone] = [await app.logIn(ann), await app.logIn(ann, remembered)];
     for (const browser of [laptop, phone, site.restarted(phone) ?? phone])
@@ -57,4 +58,13 @@ export async function previousRelease(site: Site): Promise<void> {
     await other.call(tablet, 'logout');
     await assertUser(copy, null, `a login at ${name} outlived its logout`);
   }
+
+  const ann = await (await newOnOld.listening()).register();
+  const laptop = await newOnOld.addDevice(ann);
+  for (const route of ['list', 'others']) {
+    const reply = await newOnOld.send(laptop, route);
+    assertError(reply, `/${route} through an old proxy`);
+    assert.match(reply.body + newOnOld.log, /upgrade.*prox/i, 'no message says to upgrade the proxies');
+  }
+  await assertUser(laptop, ann, 'a command that an old proxy lacks logged the user out');
 }

@@ -7,7 +7,7 @@ import type { Site } from '../site.ts';
 
 export const [HOME, CAFE] = ['192.0.2.7', '2001:db8::7'];
 
-const [ONE, ALL] = ['SESSION.END', 'SESSION.DELUSER'];
+const [ONE, ALL, DEVICE, OTHERS] = ['SESSION.END', 'SESSION.DELUSER', 'SESSION.ENDDEVICE', 'SESSION.ENDOTHERS'];
 
 type Ending = readonly [command: string, reason: string];
 
@@ -17,7 +17,7 @@ export async function reasons(site: Site): Promise<void> {
   const assertReason = async (account: Account, [command, reason]: Ending, end: () => Promise<unknown>) => {
     using watch = site.watch(account, (await site.keys(account)).slice(-1));
     await end();
-    const words = watch.commands.find(([name = '']) => /^(DEL|SESSION\.END|SESSION\.DELUSER)$/.test(name)) ?? [];
+    const words = watch.commands.find(([name = '']) => ['DEL', ONE, ALL, DEVICE, OTHERS].includes(name)) ?? [];
     assert.equal(
       words[0],
       command,
@@ -32,12 +32,13 @@ export async function reasons(site: Site): Promise<void> {
   };
   const bob = await app.register('bob');
   await onNewAccount([ONE, 'logout'], (browser) => app.call(browser, 'logout'));
-  await onNewAccount([ALL, 'other-device'], (browser) => app.call(browser, 'others'));
-  await onNewAccount([ONE, 'other-device'], async (browser, ann) => {
+  await onNewAccount([OTHERS, 'other-device'], (browser) => app.call(browser, 'others'));
+  await onNewAccount([DEVICE, 'other-device'], async (browser, ann) => {
     const [device] = await app.list(browser);
     await app.call(await app.addDevice(ann), `end/${device?.id}`);
   });
-  await onNewAccount([ALL, 'password-change'], (browser) => app.call(browser, 'password/another-secret'));
+  const atNewPassword = site.framework.endsAtSavedPassword ? ALL : OTHERS;
+  await onNewAccount([atNewPassword, 'password-change'], (browser) => app.call(browser, 'password/another-secret'));
   await onNewAccount([ALL, 'password-change'], (_, ann) => app.call(new Browser(), `reset/${ann.name}`));
   await onNewAccount([ALL, 'account-deleted'], (_, ann) => app.call(new Browser(), `remove/${ann.name}`));
   await onNewAccount([ONE, 'replaced'], (browser) => app.logIn(bob, {}, browser));

@@ -45,6 +45,7 @@ function variant(engine: string, env: Record<string, string> = {}): Variant {
       ...(settings.TENANT ? ['--tenant', settings.TENANT] : []),
     ],
     cookies: { session: 'sessionid' },
+    endsAtSavedPassword: true,
   };
 }
 
