@@ -586,6 +586,9 @@ importers:
       '@holdfast/frontend':
         specifier: workspace:*
         version: link:../frontend
+      '@holdfast/logins':
+        specifier: workspace:*
+        version: link:../logins
       '@holdfast/monitoring':
         specifier: workspace:*
         version: link:../monitoring
@@ -617,6 +620,24 @@ importers:
       fast-check:
         specifier: 4.11.1
         version: 4.11.1
+
+  packages/logins:
+    dependencies:
+      '@holdfast/base':
+        specifier: workspace:*
+        version: link:../base
+      '@holdfast/client':
+        specifier: workspace:*
+        version: link:../client
+      '@holdfast/frontend':
+        specifier: workspace:*
+        version: link:../frontend
+      '@holdfast/protocol':
+        specifier: workspace:*
+        version: link:../protocol
+      bowser:
+        specifier: 2.15.1
+        version: 2.15.1
 
   packages/monitoring:
     dependencies:
@@ -736,15 +757,15 @@ importers:
       '@holdfast/frontend':
         specifier: workspace:*
         version: link:../frontend
+      '@holdfast/logins':
+        specifier: workspace:*
+        version: link:../logins
       '@holdfast/monitoring':
         specifier: workspace:*
         version: link:../monitoring
       '@holdfast/protocol':
         specifier: workspace:*
         version: link:../protocol
-      bowser:
-        specifier: 2.15.1
-        version: 2.15.1
       lua-redis-wasm:
         specifier: 1.5.0
         version: 1.5.0

@@ -10,6 +10,7 @@ const packages = [
   'replica',
   'sessions',
   'tables',
+  'logins',
   'redis',
   'proxy',
   'client',

@@ -83,6 +83,7 @@ export function tenantSteps(
     () => redis.call('session.check', key, user),
     () => redis.call('session.rename', key, key2, user),
     async () => keysIn(await redis.call('session.list', user, 'WITHVALUES')),
+    () => redis.call('session.endothers', user, 'PREFIX', `${key}login:`, 'CALLER', key2, user),
     () => redis.call('session.deluser', user),
     () => redis.call('session.deluser', user, 'PREFIX', key.slice(0, 1 + (n % 4)), 'EXCEPT', key2),
     () => redis.set(binaryKey, value),

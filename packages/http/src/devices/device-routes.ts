@@ -4,6 +4,7 @@ import { historyDocument } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
 import { Selection, similarUsers } from '@holdfast/client/internal';
 import { outsideScope, type Requester } from '@holdfast/frontend';
+import { DeviceEnding, type DeviceRow, parseName, readRows, rowNames } from '@holdfast/logins';
 import {
   addressesIn,
   applicationsOf,
@@ -20,9 +21,6 @@ import { type Operation, operation } from '../api/operation.ts';
 import { flag, integer, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from '../sessions/session-response.ts';
-import { parseName, rowNames } from './device-names.ts';
-import { type DeviceRow, readRows } from './device-records.ts';
-import { DeviceEnding } from './end-device.ts';
 import { actFor } from './helpdesk-access.ts';
 import { checkOneApplication } from './several-applications.ts';
 

@@ -2,7 +2,7 @@ import { boolean, integer, is, listOf, object, orNull, text, time } from '../ope
 
 const item = object({
   name: is(text, 'Identifies the row, to end it. It is no credential, and stays valid if the session gets a new id'),
-  kind: is(text, '`device`, `impersonation` or `transition` for a login record, and otherwise `session`'),
+  kind: is(text, '`device`, `impersonation`, `token` or `transition` for a login record, and otherwise `session`'),
   state: is(orNull(text), '`pending` or `machine` for logins that do not count as a device'),
   count: is(integer, 'Number of sessions in the row. The other fields describe the newest'),
   device: is(orNull(text), "The label in the session's tag `device:LABEL`"),

@@ -15,9 +15,12 @@ export const ADDRESS_TAG = 'address:';
 /** The log time at which a check last added an address follows, in milliseconds. */
 export const ADDRESS_TIME_TAG = 'address-time:';
 
+/** A letter and 31 digits end a record's key, and identify its device. */
+export const DEVICE_ID_LENGTH = 32;
+
 const MARKER_NAME = 'transition';
 const MARKER_BYTES_MAX = 32;
-const recordKinds = { d: 'device', i: 'impersonation', t: 'transition' } as const;
+const recordKinds = { d: 'device', i: 'impersonation', k: 'token', t: 'transition' } as const;
 const pendingTagPattern = /^pending:([1-9]\d{0,3})?$/;
 
 /** The parts of a login record's ID or key. */
@@ -67,7 +70,7 @@ export function mayBeMarker(id: string, sizeBytes = 0): boolean {
 
 /** Undefined if this is not the ID or key of a login record. */
 export function loginKeyOf(id: string): LoginKey | undefined {
-  const [, applicationPrefix, letter] = /^(.*)login:([dit])[0-9a-f]{31}$/s.exec(id) ?? [];
+  const [, applicationPrefix, letter] = /^(.*)login:([dikt])[0-9a-f]{31}$/s.exec(id) ?? [];
   if (applicationPrefix === undefined) return undefined;
   const recordsPrefix = recordsPrefixOf(applicationPrefix);
   const kind = recordKinds[letter as keyof typeof recordKinds];

@@ -13,7 +13,7 @@ import { hashId } from '../hash.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { UserIndex } from '../records/user-indexes.ts';
 import type { Reply, SessionRecord } from '../types.ts';
-import { type Context, done, peekLive, refused } from './context.ts';
+import { type Context, done, notFound, peekLive, refused } from './context.ts';
 import { causeOfRevocation } from './end-causes.ts';
 import { removeByIds, removeWithinBudget } from './remove-within-budget.ts';
 import { LOOKUP_BYTES } from './work-meter.ts';
@@ -116,6 +116,9 @@ export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<
 }
 
 export function runRevokeKeys(context: Context, command: RequestOf<'revoke-keys'>): Reply {
+  const { scope } = context;
+  const missing = command.requiredIds?.find((id) => (scope && !isInScope(scope, id)) || !peekLive(context, id));
+  if (missing !== undefined) return notFound(missing);
   const { ids, untracked } = sessionsOf(context, command.user);
   const matching = ids.filter((id) => id !== command.exceptId && isInScope(command, id));
   const causeOf = causeOfRevocation(prefixOf(command.db) + command.prefix, command.exceptId);

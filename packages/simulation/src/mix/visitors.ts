@@ -4,6 +4,7 @@
  */
 import { encodeValue, housekeepingDeletion, type Request, storeCommand } from '@holdfast/protocol';
 import type { CallerPorts } from './caller.ts';
+import { raceEndings } from './racing-endings.ts';
 import { raceLogins } from './racing-logins.ts';
 import { RedisCaller } from './redis-caller.ts';
 import { SessionCaller } from './session-caller.ts';
@@ -58,7 +59,21 @@ async function visit(ports: CallerPorts, number: number, isOver: () => boolean):
     ]);
   };
   const race = () => raceLogins(ports, `${id}:`);
-  await random.pick([logOut, logOut, logOut, expire, evict, changeId, changeId, useRecords, race, race])();
+  const endOthers = () => raceEndings(ports, `${id}:`);
+  await random.pick([
+    logOut,
+    logOut,
+    logOut,
+    expire,
+    evict,
+    changeId,
+    changeId,
+    useRecords,
+    race,
+    race,
+    endOthers,
+    endOthers,
+  ])();
   await scheduler.sleep(random.between(0, ABSENCE_MS_MAX));
   // The replies to conditional writes show whether the key stays deleted.
   const load = { ...sessionRequests['load-members'](inputs.begin(undefined, [id])), base: null };

@@ -32,7 +32,7 @@ export function covers(deletion: Deletion, id: string, session: Session): boolea
 
 /** The simulated clients write no marker, so each key with that name is the server's. */
 export function isLoginData(id: string, { user }: Session): boolean {
-  return user === null ? id.endsWith(':transition') : /login:[dit][0-9a-f]{31}$/.test(id);
+  return user === null ? id.endsWith(':transition') : /login:[dikt][0-9a-f]{31}$/.test(id);
 }
 
 /** The deletions that `result` acknowledges. `result` is undefined if the request failed with NOT_FOUND. */

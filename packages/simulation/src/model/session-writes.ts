@@ -164,6 +164,8 @@ export class Write {
         return { deleted: this.remove(ids, (id) => causeOfRevocation(command, id)), left: 0 };
       }
       case 'revoke-keys': {
+        for (const id of command.requiredIds ?? [])
+          if (!isWithin(this.#scope, id) || !this.#get(id)) throw new ExpectedFailure({ code: 'NOT_FOUND', id });
         const ids = this.#idsOf(command.user).filter((id) => id !== command.exceptId && isWithin(command, id));
         return { deleted: this.remove(ids, (id) => causeOfRevocation(command, id)), left: 0 };
       }

@@ -154,12 +154,20 @@ export const redisBugs: readonly PlantedBug[] = [
     breaks: 'the user keeps more devices than the limit allows',
     patches: [
       {
-        file: 'packages/redis/src/commands/sessions/login-limits.ts',
+        file: 'packages/logins/src/limits.ts',
         find: 'revision }, ...surplus]',
         replace: 'revision }]',
       },
     ],
     options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
     foundBy: ['logins keep their limits'],
+  },
+  {
+    name: 'an ending checks its caller only beforehand',
+    source: "the caller's record can end between a read and the deletion",
+    breaks: 'a thief who has been logged out ends the device that did it',
+    patches: [{ file: 'packages/logins/src/devices.ts', find: '...each, requiredIds }', replace: '...each }' }],
+    options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
+    foundBy: ['an ended login does nothing'],
   },
 ];

@@ -1,8 +1,9 @@
-import { integer, request, text, textOrNull } from '../../bytes/parts.ts';
+import { integer, type Part, request, text, textOrNull, texts, trailing } from '../../bytes/parts.ts';
 import { prefixOf } from '../../keys/key-ids.ts';
-import { checkId, checkText } from '../../limits/check-values.ts';
+import { DEVICE_ID_LENGTH, loginKeyOf } from '../../keys/login-records.ts';
+import { checkHowMany, checkId, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
-import { sinceVersion } from '../../machine-versions.ts';
+import { decodesVersion, sinceVersion } from '../../machine-versions.ts';
 import { checkScope } from '../cluster/tokens.ts';
 import { write } from '../definition.ts';
 import type { Scope } from '../shared/scope.ts';
@@ -14,7 +15,15 @@ export interface RevokeKeysCommand extends Scope {
   readonly user: string;
   /** The ID of a session that is kept. */
   readonly exceptId: string | null;
+  /** Unless all of these sessions exist, within the token's scope, the command fails with NOT_FOUND and deletes nothing. */
+  readonly requiredIds?: readonly string[] | undefined;
 }
+
+const trailingIds = trailing(texts);
+const requiredIds: Part<readonly string[] | undefined> = {
+  write: trailingIds.write,
+  read: (from, name) => (decodesVersion(sinceVersion.requiredIds) ? trailingIds.read(from, name) : undefined),
+};
 
 export const revokeKeys = write({
   type: 'revoke-keys',
@@ -22,6 +31,7 @@ export const revokeKeys = write({
   access: 'write',
   keys: 'user',
   since: sinceVersion.keyUsers,
+  sinceOf: ({ requiredIds }: RevokeKeysCommand) => (requiredIds ? sinceVersion.requiredIds : sinceVersion.keyUsers),
   grows: false,
   createdIdsOf: () => [],
   deletedIdsOf: () => [],
@@ -29,11 +39,22 @@ export const revokeKeys = write({
   budget: 'deletions',
   isDeletion: true,
   rewrites: false,
-  request: request<RevokeKeysCommand>('revoke-keys', { user: text, db: integer, prefix: text, exceptId: textOrNull }),
-  check({ user, db, prefix, exceptId }) {
+  request: request<RevokeKeysCommand>('revoke-keys', {
+    user: text,
+    db: integer,
+    prefix: text,
+    exceptId: textOrNull,
+    requiredIds,
+  }),
+  check({ user, db, prefix, exceptId, requiredIds }) {
     checkText(user, 'the user', limits.userBytesMax);
-    checkScope(prefix === '' ? null : prefix, db);
+    // To end one device, the prefix is a whole key, which may exceed the limit of prefixes by the device's ID.
+    const start = requiredIds && loginKeyOf(prefix) ? prefix.slice(0, -DEVICE_ID_LENGTH) : prefix;
+    checkScope(start === '' ? null : start, db);
     if (exceptId !== null) checkId(exceptId);
+    if (requiredIds?.length)
+      checkHowMany(requiredIds.length, 'the list of required sessions', 'id', limits.txnOperationsMax);
+    for (const id of requiredIds ?? []) checkId(id);
   },
   answer: revokeSessions.answer,
 });

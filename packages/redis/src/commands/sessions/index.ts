@@ -2,8 +2,8 @@
 import { Refusal } from '../../execution/interruptions.ts';
 import { type KeyCommand, readsKey } from '../call.ts';
 import type { DatabaseCommand } from '../definition.ts';
-import { check, checkEarly } from './login-checks.ts';
-import { create, end, rename } from './login-records.ts';
+import { devices, endOneDevice, endOtherDevices } from './devices.ts';
+import { check, checkEarly, create, end, rename } from './login-records.ts';
 import { deleteUser, list, replyIfUnchanged, setUser } from './users.ts';
 
 const shared = { kind: 'database', access: 'write', isShared: true } as const;
@@ -16,6 +16,9 @@ export const sessionCommands: readonly DatabaseCommand[] = [
   { ...shared, name: 'session.setuser', arity: -3, runEarly: replyIfUnchanged, run: setUser },
   { kind: 'database', name: 'session.list', access: 'read', arity: -2, run: list },
   { kind: 'database', name: 'session.deluser', access: 'write', arity: -2, run: deleteUser },
+  { kind: 'database', name: 'session.devices', access: 'read', arity: -4, run: devices },
+  { kind: 'database', name: 'session.enddevice', access: 'write', arity: -5, run: endOneDevice },
+  { kind: 'database', name: 'session.endothers', access: 'write', arity: -4, run: endOtherDevices },
 ];
 
 /** Their stand-ins for scripts and transactions, which abort them. */

@@ -1,56 +1,31 @@
-/**
- * The commands on login records, the keys that the frameworks' packages keep for each login. Only SESSION.CREATE creates one,
- * so no request that is still running can undo a deletion, and the records need no policy.
- */
-import { Threshold } from '@holdfast/base';
-import type { Requester } from '@holdfast/frontend';
+/** The commands on one login record, which is a key that a framework's package keeps for each login. */
+import {
+  addressIn,
+  checkRecord,
+  createRecord,
+  deviceTags,
+  labelOfAgent,
+  renameRecord,
+  type Store,
+} from '@holdfast/logins';
 import {
   ADDRESS_TAG,
   checkCommand,
-  isRequestError,
   loginKeyOf,
-  loginStateOf,
   MACHINE_TAG,
-  markerOf,
   PENDING_TAG,
-  type RequestOf,
-  type SessionMetadata,
   storeCommand,
   type UserLimit,
 } from '@holdfast/protocol';
-import { PartlyDone } from '../../execution/problems.ts';
 import { ok, type Reply, ReplyError } from '../../protocol/reply.ts';
 import { prefixOf } from '../../values/ids.ts';
 import { encodeText } from '../../values/text-value.ts';
 import type { Database } from '../definition.ts';
 import { SYNTAX_ERROR } from '../expiry-options.ts';
-import { addressIn } from './addresses.ts';
-import {
-  durationIn,
-  failAsRead,
-  failWithHint,
-  idIn,
-  ignoreFailure,
-  optionsIn,
-  reasonIn,
-  sessionsIn,
-  textIn,
-  userIn,
-} from './arguments.ts';
-import { deviceTags, labelOfAgent } from './device-tags.ts';
-import { applyLimit, evictionsPerWrite, fewRecordsOf, stateOf, surplusAmong } from './login-limits.ts';
-import { boundNonDevices } from './non-devices.ts';
-import { closeTransition } from './transitions.ts';
+import { callersIn, durationIn, idIn, Options, reasonIn, renamingIn, sessionsIn, textIn, userIn } from './arguments.ts';
+import { fail } from './failures.ts';
 
-/** How often a login chooses the records to evict, while other logins of its user keep taking the free place. */
-const evictionAttempts = new Threshold('redis.loginEvictionAttempts', 4, [1, 2]);
-
-const TRANSITION_CLOSED =
-  'ERR the transition is closed, because it has run or the application has used login records: a transition record could now revive a login that has ended, so let the remaining users log in again';
-
-type Options = ReadonlyMap<string, Buffer>;
-type Store = RequestOf<'store'> & { readonly user: string };
-
+const noOptions = new Options([], 0, {});
 const createOptions = {
   PX: 1,
   LIFETIME: 1,
@@ -61,37 +36,23 @@ const createOptions = {
   ADDRESS: 1,
   PENDING: 0,
   MACHINE: 0,
+  CALLER: 2,
 };
 
 export async function create(database: Database, args: readonly Buffer[]): Promise<Reply> {
-  const { requester } = database;
-  const store = storeIn(database, args);
-  const { id, user } = store;
-  const key = loginKeyOf(id);
-  const closed = key && key.kind !== 'transition' ? closeTransition(requester, key.applicationPrefix) : undefined;
+  const options = new Options(args, 4, createOptions, ['CALLER']);
+  const store = storeIn(database, args, options);
+  const callers = callersIn(options, database, 'session.create');
+  if (callers.length > 0 && loginKeyOf(store.id)?.kind === 'transition')
+    throw new ReplyError('ERR no request creates a transition record: omit CALLER');
   database.noteWrite();
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      await storeWithinLimit(requester, store, evictionAttempts.isReachedBy(attempt));
-      break;
-    } catch (error) {
-      if (!isRequestError(error) || !['USER_LIMIT', 'CONFLICT'].includes(error.code)) failWithHint(error);
-      if (error.code === 'USER_LIMIT') continue;
-      // A library that sends the command again finds its own record.
-      if ((await metadataOf(requester, id))?.user === user) return ok;
-      throw new ReplyError('ERR the key exists without this user, and nothing was written: use a new key');
-    }
-  }
-  await closed;
-  // The login is recorded, and the next one tries again.
-  if (loginStateOf(id, store.tags) !== undefined) await boundNonDevices(requester, id, user).catch(ignoreFailure);
+  await createRecord(database.requester, store, callers).catch(fail);
   return ok;
 }
 
-function storeIn(database: Database, args: readonly Buffer[]): Store {
+function storeIn(database: Database, args: readonly Buffer[], options: Options): Store {
   const id = idIn(args[1], database, 'session.create');
   const user = userIn(args[2]);
-  const options = optionsIn(args, 4, createOptions);
   if (!options.has('PX')) throw new ReplyError(`${SYNTAX_ERROR}: a login record needs a TTL, so add PX`);
   const [device, agent] = [options.get('DEVICE'), options.get('AGENT')];
   if (device && agent) throw new ReplyError(`${SYNTAX_ERROR}: give either DEVICE or AGENT`);
@@ -111,7 +72,7 @@ function storeIn(database: Database, args: readonly Buffer[]): Store {
     checkCommand(store);
     database.requester.service.checkLoginRecord(id);
   } catch (error) {
-    failWithHint(error);
+    fail(error);
   }
   return { ...store, user };
 }
@@ -142,64 +103,37 @@ function limitIn(options: Options, id: string, database: number): UserLimit | un
   return { sessions: sessionsIn(limit), whenFull: 'drop-oldest', prefix: start };
 }
 
-/**
- * The state machine's limit evicts the oldest sessions, which are often the devices in use. So this function deletes the
- * least recently used ones in the same transaction, and lets that limit refuse the record if it still does not fit.
- * @param isLastAttempt the limit evicts instead of refusing, so that a login always succeeds
- */
-async function storeWithinLimit(requester: Requester, store: Store, isLastAttempt: boolean): Promise<void> {
-  const { id, user, userLimit: limit } = store;
-  const ids = limit && (await idsToEvict(requester, store, limit).catch(failAsRead));
-  const whenFull = isLastAttempt ? 'drop-oldest' : 'reject';
-  const userLimit = limit && ids ? ({ ...limit, whenFull } as const) : null;
-  const deletions = ids?.length ? [{ type: 'delete', ids } as const] : [];
-  const key = loginKeyOf(id);
-  const guards = key?.kind === 'transition' ? [{ type: 'absent', id: markerOf(key.applicationPrefix) } as const] : [];
-  const thenDo = [...deletions, { ...store, userLimit }];
-  const { succeeded } = await requester.execute<'txn'>({ type: 'txn', guards, thenDo, elseDo: [] });
-  if (!succeeded) throw new ReplyError(TRANSITION_CLOSED);
-  if (ids === undefined) await applyLimit(requester, { id, user, limit, wasPending: false }).catch(failAfterCreation);
+/** Leaves a pending record to `check`, because its limit must see the earlier commands' effects on other records. */
+export function checkEarly(database: Database, args: readonly Buffer[]): Promise<Reply | undefined> {
+  return checkWith(database, args, true);
 }
 
-/** Undefined if one transaction cannot apply the limit: it would count a machine's record, or there are too many records. */
-async function idsToEvict(requester: Requester, { id, user }: Store, limit: UserLimit): Promise<string[] | undefined> {
-  const others = (await fewRecordsOf(requester, user, limit.prefix ?? ''))?.filter((record) => record.id !== id);
-  if (others === undefined || others.some((record) => stateOf(record) === 'machine')) return undefined;
-  if (evictionsPerWrite.isExceededBy(others.length + 1 - limit.sessions)) return undefined;
-  return (await surplusAmong(requester, others, limit)).map((record) => record.id);
+export function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  return checkWith(database, args, false) as Promise<Reply>;
 }
 
-function failAfterCreation(error: unknown): never {
-  if (!isRequestError(error)) throw error;
-  throw new PartlyDone(`ERR only the record's creation is certain (${error.code}): the next login applies the LIMIT`);
+async function checkWith(database: Database, args: readonly Buffer[], isEarly: boolean): Promise<Reply | undefined> {
+  const id = idIn(args[1], database, 'session.check');
+  const user = userIn(args[2]);
+  const options = args.length === 3 ? noOptions : new Options(args, 3, { PX: 1, KEEPTTL: 0, ADDRESS: 1 });
+  const [ttlMs, keepsExpiry] = [durationIn(options, 'PX') ?? null, options.has('KEEPTTL')];
+  if (ttlMs !== null && keepsExpiry) throw new ReplyError('ERR give either PX or KEEPTTL');
+  return await checkRecord(database, { id, user, ttlMs, keepsExpiry, address: options.get('ADDRESS'), isEarly }).catch(
+    fail,
+  );
 }
 
 export async function end(database: Database, args: readonly Buffer[]): Promise<Reply> {
   const id = idIn(args[1], database, 'session.end');
-  const reason = reasonIn(optionsIn(args, 2, { REASON: 1 }));
+  const reason = reasonIn(new Options(args, 2, { REASON: 1 }));
   database.noteWrite();
   const { deleted } = await database.requester.execute<'delete'>({ type: 'delete', ids: [id] }, reason);
   return deleted;
 }
 
 export async function rename(database: Database, args: readonly Buffer[]): Promise<Reply> {
-  const { requester } = database;
-  const [id, newId] = [idIn(args[1], database, 'session.rename'), idIn(args[2], database, 'session.rename')];
+  const [id, newId] = renamingIn(args.slice(1), database, 'session.rename');
   const user = userIn(args[3]);
-  if (id === newId) throw new ReplyError('ERR the new key is the same as the old one: use a new key');
-  const found = await metadataOf(requester, id);
-  if (found !== undefined && found.user !== user) return 0;
   database.noteWrite();
-  const moved = found && (await requester.regenerate(id, newId).catch(failIfTaken));
-  // A library that sends the command again finds the record under its new key.
-  return Number(moved !== undefined || (await metadataOf(requester, newId))?.user === user);
-}
-
-function failIfTaken(error: unknown): never {
-  if (!isRequestError(error) || error.code !== 'CONFLICT') failWithHint(error);
-  throw new ReplyError('ERR the new key exists, and nothing was written: use a new key');
-}
-
-function metadataOf(requester: Requester, id: string): Promise<SessionMetadata | undefined> {
-  return requester.meta(id).catch(failAsRead);
+  return Number(await renameRecord(database.requester, { id, user }, newId).catch(fail));
 }

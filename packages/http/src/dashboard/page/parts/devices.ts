@@ -52,6 +52,7 @@ function rowOf(row: Device, nowMs: number, end: End): Child {
         {},
         vnode('b', { 'data-hint': agent && visible(agent), tabindex: agent !== null && 0 }, visible(name)),
         kind === 'impersonation' && vnode('span', { class: 'badge caution' }, 'Impersonation'),
+        kind === 'token' && vnode('span', { class: 'badge' }, 'API token'),
         row.state !== null &&
           vnode('span', { class: 'badge', 'data-hint': states[row.state].hint, tabindex: 0 }, state),
         (db !== 0 || application !== null) && vnode('span', { class: 'badge quiet' }, placeOf(row)),

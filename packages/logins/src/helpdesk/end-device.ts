@@ -68,7 +68,9 @@ export class DeviceEnding {
   }
 
   async #end(ids: readonly string[]): Promise<number> {
-    const keys = ids.flatMap((id) => loginKeyOf(id) ?? []).filter(({ kind }) => kind !== 'transition');
+    const keys = ids
+      .flatMap((id) => loginKeyOf(id) ?? [])
+      .filter(({ kind }) => kind !== 'transition' && kind !== 'token');
     // The transition record goes first, because the device could otherwise return under it.
     for (const prefix of new Set(keys.map(({ applicationPrefix }) => transitionsPrefixOf(applicationPrefix)))) {
       for (const id of await this.#idsAt(prefix)) if (loginKeyOf(id)?.kind === 'transition') await this.#delete(id);

@@ -5,7 +5,6 @@ import type { RequestOptions } from '@holdfast/client';
 import type { Selection } from '@holdfast/client/internal';
 import type { Requester } from '@holdfast/frontend';
 import {
-  decodeStored,
   deviceIn,
   type ListItem,
   type LoginKey,
@@ -15,16 +14,9 @@ import {
   loginStateOf,
   type SessionMetadata,
 } from '@holdfast/protocol';
+import { fold, type Origin, originIn, type Row } from '../rows.ts';
 
 const PAGE_ITEMS = 1_000;
-/** As many characters as the login packages keep of a header. */
-const ORIGIN_CHARACTERS_MAX = 256;
-
-/** What a login record's value says about the login. */
-interface Origin {
-  readonly agent: string | null;
-  readonly address: string | null;
-}
 
 export interface DeviceRecord extends Origin {
   readonly id: string;
@@ -37,8 +29,7 @@ export interface DeviceRecord extends Origin {
   readonly fingerprint: string;
 }
 
-/** One device, or all pending or machine logins of one origin. Its newest record comes first. */
-export type DeviceRow = readonly [DeviceRecord, ...DeviceRecord[]];
+export type DeviceRow = Row<DeviceRecord>;
 
 /**
  * Adds the origins to a user's listed sessions, and omits the login records that have gone since. Only the values of login
@@ -76,14 +67,9 @@ export async function readRows(
 ): Promise<{ readonly rows: readonly DeviceRow[]; readonly isComplete: boolean }> {
   const { items, cursor } = await selection.list({ limit: PAGE_ITEMS, cursor: null, withData: false }, options);
   const records = await recordsOf(requester, user, items, options);
-  const rows = new Map<string, [DeviceRecord, ...DeviceRecord[]]>();
-  for (const record of records.sort((left, right) => right.metadata.createdAt - left.metadata.createdAt)) {
-    const { id, db, state, fingerprint } = record;
-    const rowKey = JSON.stringify(state === undefined ? id : [db, state, fingerprint]);
-    if (rows.get(rowKey)?.push(record) === undefined) rows.set(rowKey, [record]);
-  }
+  const rows = fold(records, ({ db, state, fingerprint }) => state && `${db} ${state} ${fingerprint}`);
   const usedAt = ([{ metadata }]: DeviceRow): number => metadata.lastAccessedAt;
-  return { rows: [...rows.values()].sort((left, right) => usedAt(right) - usedAt(left)), isComplete: cursor === null };
+  return { rows: rows.sort((left, right) => usedAt(right) - usedAt(left)), isComplete: cursor === null };
 }
 
 function recordOf({ id, metadata }: ListItem, origin: Origin): DeviceRecord {
@@ -91,19 +77,4 @@ function recordOf({ id, metadata }: ListItem, origin: Origin): DeviceRecord {
   const described = [key?.kindPrefix, origin.agent ?? deviceIn(metadata.tags), origin.address];
   const fingerprint = createHash('sha256').update(JSON.stringify(described)).digest('hex').slice(0, 12);
   return { id, db: locate(id).db ?? 0, metadata, key, state: loginStateOf(id, metadata.tags), fingerprint, ...origin };
-}
-
-function originIn(data: Uint8Array | null): Origin {
-  const textIn = (field: unknown): string | null =>
-    typeof field === 'string' && field !== '' ? field.slice(0, ORIGIN_CHARACTERS_MAX) : null;
-  try {
-    const value = data === null ? '{}' : decodeStored(data);
-    const { agent, address } = JSON.parse(
-      value instanceof Uint8Array ? new TextDecoder().decode(value) : String(value),
-    );
-    return { agent: textIn(agent), address: textIn(address) };
-  } catch {
-    // An application may store any value under such a key.
-    return { agent: null, address: null };
-  }
 }

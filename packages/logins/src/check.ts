@@ -1,12 +1,12 @@
-/** SESSION.CHECK, which every logged-in request sends. Most checks are one read, and most of the others reply before they write. */
+/** The check that every logged-in request sends. Most checks are one read, and most of the others reply before they write. */
 import { Threshold } from '@holdfast/base';
+import type { Requester } from '@holdfast/frontend';
 import { type Answers, loginKeyOf, loginStateOf, pendingLimitIn, type SessionMetadata } from '@holdfast/protocol';
-import { type Reply, ReplyError } from '../../protocol/reply.ts';
-import type { Database } from '../definition.ts';
 import { addressIn, recordAddress } from './addresses.ts';
-import { durationIn, failAsRead, idIn, ignoreFailure, optionsIn, userIn } from './arguments.ts';
 import { writeInBackground } from './background-writes.ts';
-import { promote } from './login-limits.ts';
+import type { RecordName } from './callers.ts';
+import { failAsRead, ignoreFailure } from './failures.ts';
+import { promote } from './limits.ts';
 import { readTouchDue } from './touch-due.ts';
 import { closeTransition } from './transitions.ts';
 
@@ -20,24 +20,27 @@ const slideMs = new Threshold('redis.loginSlideMs', 300_000, [1, 50]);
 const NEAR_EXPIRY_SHARE = 0.5;
 const safeMs = new Threshold('redis.loginSafeMs', 30_000, [1, 1_000]);
 
-const noOptions: ReadonlyMap<string, Buffer> = new Map();
-
-/** Leaves a pending record to `check`, because its limit must see the earlier commands' effects on other records. */
-export function checkEarly(database: Database, args: readonly Buffer[]): Promise<Reply | undefined> {
-  return checkRecord(database, args, true);
+interface Check extends RecordName {
+  /** A new TTL. */
+  readonly ttlMs: number | null;
+  readonly keepsExpiry: boolean;
+  /** The request's address, as its framework spells it. */
+  readonly address: Buffer | undefined;
+  /** Earlier commands of the connection are still running, so the check must not apply a limit, which has to see their effects. */
+  readonly isEarly: boolean;
 }
 
-export function check(database: Database, args: readonly Buffer[]): Promise<Reply> {
-  return checkRecord(database, args, false) as Promise<Reply>;
+/** Whoever sends a check. */
+interface Checker {
+  readonly requester: Requester;
+  /** Is called before a write that the reply waits for. */
+  readonly noteWrite: () => void;
 }
 
-async function checkRecord(database: Database, args: readonly Buffer[], isEarly: boolean): Promise<Reply | undefined> {
-  const { requester } = database;
-  const id = idIn(args[1], database, 'session.check');
-  const user = userIn(args[2]);
-  const options = args.length === 3 ? noOptions : optionsIn(args, 3, { PX: 1, KEEPTTL: 0, ADDRESS: 1 });
-  const [ttlMs, keepsExpiry] = [durationIn(options, 'PX') ?? null, options.has('KEEPTTL')];
-  if (ttlMs !== null && keepsExpiry) throw new ReplyError('ERR give either PX or KEEPTTL');
+/** Resolves to 1 if the user's record exists, to 0 if not, and to undefined if an early check must be repeated in its turn. */
+export async function checkRecord(checker: Checker, check: Check): Promise<0 | 1 | undefined> {
+  const { requester } = checker;
+  const { id, user, ttlMs, keepsExpiry, isEarly } = check;
   // Unless a touch is due, the query counts the access, whose time then tells how much of the TTL has passed.
   // A live record's expiry never moves by its whole TTL.
   const skipBelow = keepsExpiry ? 1 : NEAR_EXPIRY_SHARE;
@@ -50,12 +53,12 @@ async function checkRecord(database: Database, args: readonly Buffer[], isEarly:
   // A check with PX may come from the request that logged in, so it does not show that the login has come back.
   if (ttlMs === null && loginStateOf(id, tags) === 'pending') {
     if (isEarly && pendingLimitIn(tags) !== undefined) return undefined;
-    database.noteWrite();
+    checker.noteWrite();
     if ((await promote(requester, { id, user, keepsExpiry }, tags).catch(ignoreFailure)) === false) return 0;
   } else if (!keepsExpiry && (found.isDue || isSlideDue(found.metadata))) {
-    await restartTtl(database, id, ttlMs, found);
+    await restartTtl(checker, id, ttlMs, found);
   }
-  const address = addressIn(options.get('ADDRESS'), id);
+  const address = addressIn(check.address, id);
   if (address !== undefined) recordAddress(requester, id, found, address);
   return 1;
 }
@@ -69,7 +72,7 @@ function isSlideDue({ createdAt, lastAccessedAt, expiresAt, ttlMs, lifetimeMs }:
 
 /** Resolves when the check may reply. A touch never creates a record, so a late one undoes no logout. */
 async function restartTtl(
-  { requester, noteWrite }: Database,
+  { requester, noteWrite }: Checker,
   id: string,
   ttlMs: number | null,
   { isDue, metadata: { expiresAt, lastAccessedAt } }: Answers['touch-due'],

@@ -11,7 +11,7 @@ import {
   readOwn,
   recordsPerReply,
   stateOf,
-} from './login-limits.ts';
+} from './limits.ts';
 
 /** A user's pending and machine records under one prefix. One transaction can evict that many. */
 const nonDevicesMax = new Threshold('redis.loginNonDevicesMax', 100, [1, 3]);

@@ -4,8 +4,7 @@
  */
 import { Threshold } from '@holdfast/base';
 import { Requester } from '@holdfast/frontend';
-import { isInScope, isRequestError, markerOf, storeCommand } from '@holdfast/protocol';
-import { encodeString } from '../../values/text-value.ts';
+import { encodeValue, isInScope, isRequestError, markerOf, storeCommand } from '@holdfast/protocol';
 
 /** How long a node or proxy assumes that a marker still exists. FLUSHALL or a restore can remove it. */
 const recheckMs = new Threshold('redis.markerRecheckMs', 60_000, [1, 200]);
@@ -42,5 +41,5 @@ export function closeTransition(
 async function writeMarker(requester: Requester, id: string): Promise<void> {
   if ((await requester.meta(id)) !== undefined) return;
   const time = new Date(requester.service.clock.wallMs()).toISOString();
-  await requester.execute(storeCommand(id, encodeString(time), { ifAbsent: true }));
+  await requester.execute(storeCommand(id, encodeValue(time), { ifAbsent: true }));
 }

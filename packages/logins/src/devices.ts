@@ -1,0 +1,130 @@
+/** Lists and ends a user's devices for an application. Each deletion requires the records of the request that asks for it. */
+import type { Requester } from '@holdfast/frontend';
+import { DEVICE_ID_LENGTH, isInScope, isRequestError, locate, mayBeApplied, type Scope } from '@holdfast/protocol';
+import { type RecordName, requireCallers } from './callers.ts';
+import { renameRecord } from './create.ts';
+import { LoginFailure } from './failures.ts';
+import { isListed, type LoginRecord, type Row, rowsOf } from './rows.ts';
+import { deleteUserKeys, listUserKeys, type Reason } from './user-keys.ts';
+
+/** A user's records under some prefixes, and the records of the request that asks about them. */
+export interface Devices {
+  readonly user: string;
+  readonly scopes: readonly Scope[];
+  readonly callers: readonly RecordName[];
+}
+
+type Deletion = Scope & { readonly user: string; readonly exceptId: string | null };
+
+const idsOf = (records: readonly RecordName[]): string[] => records.map(({ id }) => id);
+
+async function readRows(requester: Requester, { user, scopes, callers }: Devices): Promise<Row<LoginRecord>[]> {
+  return rowsOf(await listUserKeys(requester, user, scopes, true), idsOf(callers));
+}
+
+export async function listDevices(requester: Requester, devices: Devices): Promise<Row<LoginRecord>[]> {
+  const ownIds = idsOf(devices.callers);
+  return (await readRows(requester, devices)).filter((row) => isListed(row, ownIds));
+}
+
+/** Resolves to the number of records that it has deleted from the rows with this device. */
+export async function endDevice(
+  requester: Requester,
+  devices: Devices,
+  deviceId: string,
+  reason: Reason,
+): Promise<number> {
+  const { user, callers } = devices;
+  const [rows] = await Promise.all([readRows(requester, devices), requireCallers(requester, callers)]);
+  const named = rows.filter((row) => row.some(({ id }) => id.slice(-DEVICE_ID_LENGTH) === deviceId)).flat();
+  const steps = new Steps(requester, reason);
+  const required = new Set(idsOf(callers));
+  // Unlike a transaction, a deletion by user is accepted while disks are full, and gives the history its cause.
+  const deletionOf = ({ id }: LoginRecord): Deletion => {
+    const { db, key } = locate(id);
+    return { user, db: db ?? 0, prefix: key, exceptId: null };
+  };
+  /** The caller's own records go last, and one at a time, because every other deletion requires them. */
+  const end = async (records: readonly LoginRecord[]): Promise<number> => {
+    let deleted = await steps.delete(records.filter(({ id }) => !required.has(id)).map(deletionOf), [...required]);
+    for (const own of records.filter(({ id }) => required.has(id))) {
+      deleted += await steps.delete([deletionOf(own)], [...required]);
+      required.delete(own.id);
+    }
+    return deleted;
+  };
+  // The transition records go first, because the device could otherwise return under one of them.
+  if (named.some(({ key }) => key.kind !== 'token'))
+    await end(rows.flat().filter((record) => record.key.kind === 'transition' && !named.includes(record)));
+  return end(named);
+}
+
+/**
+ * Renames the caller's records, which ends the copies of its cookie, and then deletes the user's others.
+ * @param newIds the new IDs of callers' records, by their old ones
+ * @returns the number of records deleted
+ */
+export async function endOthers(
+  requester: Requester,
+  { user, scopes, callers }: Devices,
+  newIds: ReadonlyMap<string, string>,
+  reason: Reason,
+): Promise<number> {
+  await requireCallers(
+    requester,
+    callers.filter(({ id }) => !newIds.has(id)),
+  );
+  const steps = new Steps(requester, reason);
+  for (const caller of callers) {
+    const newId = newIds.get(caller.id);
+    if (newId !== undefined) await steps.rename(caller, newId);
+  }
+  const required = callers.map(({ id }) => newIds.get(id) ?? id);
+  const own = required.filter((_, at) => callers[at]?.user === user);
+  // An exception outside the scope spares nothing, but tells the history that a device has ended the others.
+  const keptIn = (scope: Scope): string | null => own.findLast((id) => isInScope(scope, id)) ?? required[0] ?? null;
+  return steps.delete(
+    scopes.map((scope) => ({ user, ...scope, exceptId: keptIn(scope) })),
+    required,
+  );
+}
+
+/** The writes of one command. Once one of them has changed a key, no error may say that nothing was written. */
+class Steps {
+  readonly #requester: Requester;
+  readonly #reason: Reason;
+  #written = 0;
+
+  constructor(requester: Requester, reason: Reason) {
+    this.#requester = requester;
+    this.#reason = reason;
+  }
+
+  async rename(caller: RecordName, newId: string): Promise<void> {
+    const isRenamed = await renameRecord(this.#requester, caller, newId).catch((error) => this.#fail([error]));
+    if (!isRenamed) throw new LoginFailure('no-login');
+    this.#written += 1;
+  }
+
+  /** Runs the deletions concurrently, so that they share a round of the log. */
+  async delete(deletions: readonly Deletion[], requiredIds: readonly string[]): Promise<number> {
+    const results = await Promise.allSettled(
+      deletions.map((each) =>
+        deleteUserKeys(this.#requester, { type: 'revoke-keys', ...each, requiredIds }, this.#reason),
+      ),
+    );
+    const deleted = results.reduce((sum, each) => sum + (each.status === 'fulfilled' ? each.value : 0), 0);
+    this.#written += deleted;
+    const errors = results.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []));
+    return errors.length > 0 ? this.#fail(errors) : deleted;
+  }
+
+  #fail(errors: readonly unknown[]): never {
+    const error =
+      errors.find((each) => isRequestError(each) && mayBeApplied(each.failure)) ??
+      errors.find((each) => each instanceof LoginFailure && each.written > 0) ??
+      errors[0];
+    if (this.#written === 0 || (error instanceof LoginFailure && error.kind === 'no-login')) throw error;
+    throw new LoginFailure('unfinished', error instanceof LoginFailure ? (error.cause ?? error) : error, this.#written);
+  }
+}

@@ -1,0 +1,134 @@
+// Tier: short
+import assert from 'node:assert/strict';
+import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
+
+type Row = [id: string, kind: string, state: string, isCurrent: number, count: number, ...rest: unknown[]];
+
+describe('the commands on devices', () => {
+  const server = useRedisNode();
+  const [redis, other] = [server.connect(), server.connect()];
+  let [tests, prefix] = [0, ''];
+  beforeEach(() => {
+    prefix = `app${++tests}:login:`;
+  });
+  const id = (name: string) => name.padEnd(32, '0');
+  const key = (name: string) => prefix + id(name);
+  const as = (name: string, user = 'ann') => ['CALLER', key(name), user];
+  const create = (name: string, ...options: string[]) =>
+    redis.call('SESSION.CREATE', key(name), 'ann', '{"agent":"curl","address":"192.0.2.1"}', 'PX', 60_000, ...options);
+  const createAll = async (...names: string[]) => {
+    for (const name of names) await create(name);
+  };
+  const rows = async (...options: string[]) =>
+    (await redis.call('SESSION.DEVICES', 'ann', 'PREFIX', prefix, ...options)) as Row[];
+  const left = async () =>
+    ((await redis.call('SESSION.LIST', 'ann', 'PREFIX', prefix)) as string[][])
+      .map(([one = '']) => one.slice(-32, -30))
+      .sort();
+  const endDevice = (name: string, ...options: string[]) =>
+    redis.call('SESSION.ENDDEVICE', 'ann', id(name), 'PREFIX', prefix, ...options);
+  const endOthers = (...options: string[]) => redis.call('SESSION.ENDOTHERS', 'ann', 'PREFIX', prefix, ...options);
+
+  it('list each kind of record, and fold the pending and the machine ones apart from the caller', async () => {
+    await create('t1');
+    await create('d1', 'DEVICE', 'Phone', 'ADDRESS', '192.0.2.9');
+    for (const name of ['d2', 'd3', 'd4']) await create(name, 'PENDING');
+    for (const name of ['d5', 'd6']) await create(name, 'MACHINE');
+    await createAll('i1', 'k1');
+    const listed = await rows(...as('d3'));
+    assert.deepEqual(
+      listed.map((row) => `${row[0].slice(0, 2)} ${row.slice(1, 5)}`),
+      [
+        'd1 device,,0,1',
+        'd3 device,pending,1,1',
+        'd4 device,pending,0,2',
+        'd6 device,machine,0,2',
+        'i1 impersonation,,0,1',
+        'k1 token,,0,1',
+      ],
+    );
+    const value = '{"agent":"curl","address":"192.0.2.1"}';
+    assert.deepEqual(listed[0]?.slice(7), ['Phone', 'curl', '192.0.2.1', ['192.0.2.9'], value, prefix]);
+    assert.deepEqual(listed.at(-1)?.slice(7, 11), ['', 'curl', '192.0.2.1', ['192.0.2.1']]);
+    assert.deepEqual((await rows(...as('t1')))[0]?.slice(1, 4), ['transition', '', 1]);
+  });
+
+  it("end a whole row and the transition record, but neither the caller's alike record nor a stranger's", async () => {
+    await create('t1');
+    for (const name of ['d1', 'd2', 'd3']) await create(name, 'PENDING');
+    await create('k1');
+    await redis.call('SESSION.CREATE', key('d9'), 'bob', '{}', 'PX', 60_000);
+    assert.deepEqual([await endDevice('d9', ...as('d1')), await endDevice('', ...as('d1'))], [0, 0]);
+    assert.equal(await endDevice('k1', ...as('d1')), 1);
+    assert.deepEqual(await left(), ['d1', 'd2', 'd3', 't1']);
+    assert.equal(await endDevice('d2', ...as('d1'), 'REASON', 'other-device'), 2);
+    assert.deepEqual([await left(), await redis.exists(key('d9'))], [['d1'], 1]);
+    const [{ cause, reason } = {}] = (await server.node.client().endedSessions('ann', { prefix })).items;
+    assert.deepEqual([cause, reason], ['revoked-one', 'other-device']);
+    assert.deepEqual([await endDevice('d1', ...as('d1')), await left()], [1, []]);
+  });
+
+  it('end a device for a caller from before the package, and under the longest prefix', async () => {
+    prefix = 'login:'.padStart(128, 'x');
+    await createAll('t1', 'd1');
+    assert.deepEqual([await endDevice('d1', ...as('t1')), await left()], [1, []]);
+  });
+
+  it('rename the caller and end the others under every prefix, also if they are sent twice', async () => {
+    await createAll('t1', 'd1', 'd2', 'k1');
+    const guard = prefix.replace('login:', 'admin:login:');
+    for (const name of ['d3', 'd4']) await redis.call('SESSION.CREATE', guard + id(name), 'ann', '{}', 'PX', 60_000);
+    const options = ['PREFIX', guard, ...as('d1'), 'CALLER', guard + id('d3'), 'ann', 'RENAME', key('d1'), key('d5')];
+    assert.deepEqual([await endOthers(...options), await endOthers(...options)], [4, 0]);
+    assert.deepEqual(
+      (await rows('PREFIX', guard)).map(([one]) => one),
+      [id('d5'), id('d3')],
+    );
+  });
+
+  it("do nothing for a caller whose record is gone, or is another user's", async () => {
+    await createAll('d1', 'd2');
+    for (const callers of [as('d3'), as('d1', 'bob'), [...as('d1'), ...as('d3')]]) {
+      await assert.rejects(endDevice('d2', ...callers), /^ReplyError: NOLOGIN/);
+      await assert.rejects(endOthers(...callers), /NOLOGIN/);
+      await assert.rejects(endOthers(...callers, 'RENAME', callers[1] ?? '', key('d4')), /NOLOGIN/);
+      await assert.rejects(create('k1', ...callers), /NOLOGIN/);
+    }
+    assert.deepEqual(await left(), ['d1', 'd2']);
+  });
+
+  it('let only one of two devices end the other, and no token outlive its creator', async () => {
+    for (let round = 0; round < 30; round += 1) {
+      await redis.call('SESSION.DELUSER', 'ann', 'PREFIX', prefix);
+      await createAll('d1', 'd2');
+      const results = await Promise.allSettled([
+        endOthers(...as('d1')),
+        round % 2 === 0
+          ? other.call('SESSION.ENDDEVICE', 'ann', id('d1'), 'PREFIX', prefix, ...as('d2'))
+          : other.call('SESSION.CREATE', key('k1'), 'ann', '{}', 'PX', 60_000, ...as('d2')),
+      ]);
+      assert.deepEqual(await left(), results[0].status === 'fulfilled' ? ['d1'] : ['d2']);
+    }
+  });
+
+  it('keep tokens outside the limit and the bound of pending records, and through a FLUSHDB', async () => {
+    await create('k1');
+    const pending = Array.from({ length: 102 }, (_, at) => `d${1_000 + at}`);
+    await Promise.all(pending.map((name) => create(name, 'PENDING')));
+    await create('d2', 'LIMIT', '1', 'PREFIX', `${prefix}d`);
+    await redis.flushdb();
+    assert.deepEqual(await left(), ['d2', 'k1']);
+  });
+
+  it('refuse what could end the wrong logins', async () => {
+    await createAll('d1', 'd2');
+    await assert.rejects(redis.call('SESSION.DEVICES', 'ann', 'PREFIX', 'app'), /PREFIX.*ends in login:/);
+    await assert.rejects(redis.call('SESSION.ENDOTHERS', 'ann', ...as('d1')), /PREFIX/);
+    await assert.rejects(endOthers(), /give the CALLER/);
+    await assert.rejects(endOthers(...as('d1'), 'RENAME', key('d2'), key('d3')), /only the key of a CALLER/);
+    await assert.rejects(endOthers(...as('d1'), 'RENAME', key('d1'), key('d2')), /the new key exists/);
+    await assert.rejects(endOthers(...Array.from({ length: 33 }, () => as('d1')).flat()), /over 32 times/);
+    await assert.rejects(endOthers('CALLER', key('d1')), /syntax error/);
+    assert.deepEqual(await left(), ['d1', 'd2']);
+  });
+});

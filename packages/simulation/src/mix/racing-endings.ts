@@ -1,0 +1,55 @@
+/**
+ * Three devices of one user, which end each other and create tokens at the same time. Each of these commands can send several writes.
+ * The model checks those in the log, and this file checks what the replies promise together.
+ */
+import { Violation } from '../invariants/violation.ts';
+import { show } from '../model/compare.ts';
+import type { Words } from '../model/redis-units.ts';
+import type { Resp } from '../redis/resp-client.ts';
+import { connectRedis } from '../redis/simulated-socket.ts';
+import { chooseMachine } from '../workload/native-client.ts';
+import type { CallerPorts } from './caller.ts';
+
+const INVARIANT = 'an ended login does nothing';
+const PAUSE_MS_MAX = 10;
+
+/** @param application the prefix of the keys, which no other caller may use */
+export async function raceEndings({ world, inputs, machines, token }: CallerPorts, application: string): Promise<void> {
+  const { random } = inputs;
+  const [user, prefix] = [inputs.user(), `${application}login:`];
+  const newKey = (letter: string): string => prefix + letter + inputs.serial().padStart(31, '0');
+  const send = async (...words: Words): Promise<Resp> => {
+    const client = connectRedis(world.proxies.route(chooseMachine(machines, random), false, undefined));
+    await client.send('AUTH', token);
+    await world.scheduler.sleep(random.between(0, random.pick([0, PAUSE_MS_MAX])));
+    const reply = client.isOpen ? await client.send(...words) : undefined;
+    client.end();
+    return reply;
+  };
+  const create = (key: string, ...options: Words) => send('session.create', key, user, '{}', 'PX', '60000', ...options);
+  const as = (key: string): Words => ['PREFIX', prefix, 'CALLER', key, user];
+  const exists = (key: string): boolean => world.model.history.at().get(key) !== undefined;
+  const [owner, thief, third] = [newKey('d'), newKey('d'), newKey('d')];
+  const created = await Promise.all([owner, thief, third].map((key) => create(key)));
+  if (created.some((reply) => reply !== 'OK')) return;
+
+  const [renamed, stolen, { restores }] = [newKey('d'), newKey('k'), world.model.oracle];
+  const restoresBefore = restores.size;
+  const replies = await Promise.all([
+    send('session.endothers', user, ...as(owner), 'RENAME', owner, renamed),
+    random.chance(0.5)
+      ? send('session.endothers', user, ...as(thief))
+      : send('session.enddevice', user, renamed.slice(prefix.length), ...as(thief)),
+    create(stolen, 'CALLER', thief, user),
+  ]);
+  const [ofOwner, ofThief] = replies;
+  // A restore may bring back or drop any of the records.
+  if (typeof ofOwner !== 'number' || restores.size > restoresBefore) return;
+  // Whichever of them ends the other one first, the second has no login any more.
+  if ((typeof ofThief === 'number' && ofThief > 0) || [owner, thief, third, stolen].some(exists))
+    throw new Violation(INVARIANT, `${application} has a survivor or a second winner after ${show(replies)}`);
+  const rows = await send('session.devices', user, ...as(renamed));
+  const isOwn = (row: Resp): boolean => Array.isArray(row) && prefix + row[0] === renamed && row[3] === 1;
+  if (Array.isArray(rows) && !rows.every(isOwn) && restores.size === restoresBefore)
+    throw new Violation(INVARIANT, `${application} lists ${show(rows)}, but only ${renamed} is left`);
+}
