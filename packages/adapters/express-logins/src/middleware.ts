@@ -1,24 +1,29 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { type Send, sendThrough, sendTo } from './connection.ts';
-import type { Device } from './devices.ts';
-import { misconfigured } from './errors.ts';
+import { apiOf, type EndOptions, type LoginsApi, type UserId } from './core/api.ts';
+import type { Device } from './core/devices.ts';
+import { EndWatcher } from './core/end-watcher.ts';
+import { misconfigured } from './core/errors.ts';
+import { checkPositive } from './core/options.ts';
+import { Records } from './core/records.ts';
 import { Guard } from './guard.ts';
 import { guardStore } from './guarded-store.ts';
 import { HeldResponse } from './held-response.ts';
-import { checkOptions, checkPositive, type LoginsOptions, userIdOf } from './options.ts';
-import { Records } from './records.ts';
-import type { EndOptions, RequestLogins } from './request-logins.ts';
+import { apiOptionsOf, checkOptions, type LoginsOptions } from './options.ts';
+import type { RequestLogins } from './request-logins.ts';
 import { type Request, SessionLogins } from './session-logins.ts';
-import { standIn } from './stand-in.ts';
+import { type Data, stateOf, userOf } from './session-state.ts';
 
 type Next = (error?: unknown) => void;
-type UserId = string | number | bigint;
 
 /** The middleware, with the calls that need no request. */
 export interface Logins {
   (req: IncomingMessage, res: ServerResponse, next: Next): void;
   /** This middleware's `req.logins`. If a request passes several, as for customers and for staff, `req.logins` belongs to the last. */
   of(req: IncomingMessage): RequestLogins;
+  /** The API of `holdfast/logins` for the same records, as for checking a token. */
+  readonly api: LoginsApi;
+  /** Like `api.onEnd`, for the login of a session, such as that of a socket's handshake. A session without a user has ended. */
+  onEnd(session: object | undefined, callback: () => unknown): () => void;
   /** A user's devices, oldest first, as for an administrator's page. */
   devicesOf(user: UserId): Promise<Device[]>;
   /** Ends all of a user's logins, as after a password reset. Resolves to their number. */
@@ -38,7 +43,9 @@ export interface Logins {
 /** Use the result after express-session, and before `passport.session()`. */
 export function expressLogins(options: LoginsOptions): Logins {
   checkOptions(options);
-  const records = new Records(senderFor(options), options);
+  const records = new Records(options);
+  const watcher = new EndWatcher(records, options);
+  const api = apiOf(records, watcher, apiOptionsOf(options));
   const guard = new Guard(records, options);
   guardStore(options.store, guard);
   const calls: Pick<Logins, keyof Logins> = {
@@ -47,8 +54,13 @@ export function expressLogins(options: LoginsOptions): Logins {
       if (logins === undefined) throw misconfigured('of() needs a request that has passed this middleware.');
       return logins;
     },
-    devicesOf: async (user) => records.list(userIdOf(user)),
-    endAll: async (user, { reason = 'application' } = {}) => records.endAll(userIdOf(user), reason),
+    api,
+    onEnd(session, callback) {
+      const user = userOf(session, options);
+      return watcher.watch(user === undefined ? [] : stateOf((session as Data)[guard.field], user).chain, callback);
+    },
+    devicesOf: (user) => api.devices(user),
+    endAll: api.endAll,
     async beginTransition(users, lifetime, { tenant } = {}) {
       checkPositive("the transition's lifetime", lifetime);
       if (typeof users === 'string') throw misconfigured('the transition needs a list of IDs.');
@@ -88,16 +100,6 @@ function middlewareOf(guard: Guard): (req: Request, res: ServerResponse, next: N
 
 function loginsOf({ logins }: Request, guard: Guard): SessionLogins | undefined {
   return logins instanceof SessionLogins ? logins.of(guard) : undefined;
-}
-
-function senderFor({ url = '', client, log = console.warn }: LoginsOptions): Send {
-  if (client !== undefined) return sendThrough(client);
-  if (url !== 'memory://') return sendTo(url);
-  const { NODE_ENV } = process.env;
-  if (NODE_ENV === 'production') throw misconfigured("memory:// protects nothing in production. Use the proxy's URL.");
-  if (NODE_ENV !== 'test')
-    log('Holdfast logins: memory:// is for tests and development. Other processes see no logout.');
-  return standIn();
 }
 
 /**

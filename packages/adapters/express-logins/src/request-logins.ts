@@ -1,13 +1,9 @@
-import type { Device } from './devices.ts';
-
-export interface EndOptions {
-  /** Why the logins end, for the history, such as `password-change` or `account-deleted`. */
-  readonly reason?: string | undefined;
-}
+import type { EndOptions, TokenOptions } from './core/api.ts';
+import type { Device } from './core/devices.ts';
 
 /** `req.logins`. Each method that needs a user throws a `LoginsError` with the status 401 without one. */
 export interface RequestLogins {
-  /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
+  /** Whether the user has authenticated in the last ten minutes, which `end`, `endOthers` and `createToken` require. */
   readonly isConfirmed: boolean;
   /**
    * Records the login of the session's user now, and saves the session. Otherwise that happens before the response begins.
@@ -36,8 +32,10 @@ export interface RequestLogins {
   devices(): Promise<Device[]>;
   /** Ends one of the user's devices, with all logins that it stands for, and resolves to whether there was one with this ID. */
   end(id: string): Promise<boolean>;
-  /** Ends the user's other devices, and any copy of this one's cookie. Resolves to the number of devices. */
+  /** Ends the user's other devices and tokens, and any copy of this one's cookie. Resolves to their number. */
   endOthers(options?: EndOptions): Promise<number>;
+  /** Creates an API token of the user, unless this request's login has ended. Resolves to its secret, for `logins.api.check`. */
+  createToken(name: string, options?: TokenOptions): Promise<string>;
 }
 
 declare global {

@@ -2,7 +2,7 @@
  * The store checks a login without its request, so an address needs a command of its own. This decides which requests send one, so that
  * most pages cost none, and no session is saved because of an address.
  */
-import { idOf, type Login } from './records.ts';
+import { idOf, type Login } from './core/records.ts';
 
 /** No reply tells whether an address was recorded: the write can fail, and the server takes only one a minute. */
 const REPEAT_MS = 61_000;

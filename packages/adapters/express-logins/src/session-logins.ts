@@ -1,14 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Session, SessionData } from 'express-session';
 import { emptyAfterLogin, emptyAfterLogout, type Snapshot, snapshotOf } from './abandoned-session.ts';
-import type { Device } from './devices.ts';
-import { LoginsError, misconfigured } from './errors.ts';
+import { type EndOptions, startToken, type TokenOptions } from './core/api.ts';
+import type { Device } from './core/devices.ts';
+import { LoginsError, loginEnded, misconfigured } from './core/errors.ts';
+import { checkNames, checkPositive } from './core/options.ts';
+import { idOf, type Login, type Records } from './core/records.ts';
 import type { Guard, RunningRequest } from './guard.ts';
 import { checkKindOf, fixedTtlOf } from './guarded-store.ts';
-import { checkPositive, type LoginsOptions, limitOf, type SessionStore } from './options.ts';
-import { idOf, type Login, type Records } from './records.ts';
+import { type LoginsOptions, limitOf, type SessionStore } from './options.ts';
 import { readRemembered, writeRemembered } from './remember-cookie.ts';
-import type { EndOptions, RequestLogins } from './request-logins.ts';
+import type { RequestLogins } from './request-logins.ts';
 import { anonymous, logRefusal, type State, stateOf, userOf } from './session-state.ts';
 
 /** What Express, express-session and Passport add to a request. */
@@ -132,7 +134,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
         throw misconfigured(
           'start() found no user in the session. Check the option user, or with several guards, call logins.of(req).start().',
         );
-      if (this.#hasEnded) throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
+      if (this.#hasEnded) throw loginEnded();
       // With this user's credentials, a login over another user's is no impersonation.
       const isReplacing = isAuthenticated && this.#state.chain[0]?.user !== user;
       if (isReplacing) await this.#logOutFrom(0, 'replaced');
@@ -177,14 +179,12 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   }
 
   async devices(): Promise<Device[]> {
-    const login = this.#current();
-    return this.#records.list(login.user, login);
+    return this.#records.list(this.#current().user, this.#state.chain);
   }
 
   async end(id: string): Promise<boolean> {
     const login = this.#confirmed();
-    await this.#checkAgain(this.#state.chain);
-    const hasEnded = await this.#records.endDevice(login, id);
+    const hasEnded = await this.#asCaller((chain) => this.#records.endDevice(login.user, id, chain, 'other-device'));
     if (id === idOf(login)) await this.#clear();
     return hasEnded;
   }
@@ -192,12 +192,18 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   async endOthers({ reason = 'other-device' }: EndOptions = {}): Promise<number> {
     const login = this.#confirmed();
     this.#checkHeaders();
-    await this.#checkAgain(this.#state.chain.slice(0, -1));
-    const renewed = (await this.#records.renew(login)) ?? (await this.#failAsEnded(login));
+    const { renewed, count } = await this.#asCaller((chain) => this.#records.endOthers(login, chain.slice(0, -1), reason));
     await this.#store({ ...this.#state, chain: [...this.#state.chain.slice(0, -1), renewed] }, true);
     if (!login.isImpersonation && readRemembered(this.#req, this.#options.prefix)?.secret === login.secret)
       this.#setCookie();
-    return this.#records.endAll(login.user, reason, renewed);
+    return count;
+  }
+
+  async createToken(name: string, options: TokenOptions = {}): Promise<string> {
+    checkNames(options, ['ttl', 'lifetime']);
+    const { user } = this.#confirmed();
+    const details = { ...options, agent: this.#req.headers['user-agent'], address: this.#req.ip };
+    return this.#asCaller((chain) => startToken(this.#records, user, name, details, chain));
   }
 
   /** Emptying an impersonation's session has also logged the request's other guards out. */
@@ -229,8 +235,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     const kind = chain.length > 0 ? 'impersonation' : this.#isMachine ? 'machine' : 'browser';
     const limit = kind === 'browser' ? await limitOf(this.#session() as SessionData, this.#options) : undefined;
     const ttlMs = this.#ttlMs();
-    const { headers, ip: address } = this.#req;
-    const login = await this.#records.create({ user, kind, limit, ttlMs, agent: headers['user-agent'], address });
+    const details = { lifetime: this.#options.lifetime, agent: this.#req.headers['user-agent'], address: this.#req.ip };
+    const login = await this.#records.create({ user, kind, limit, ttlMs, ...details });
     const authenticatedMs = kind === 'impersonation' ? 0 : Date.now();
     await this.#store({ chain: [...chain, login], ttlMs, authenticatedMs }, true);
   }
@@ -258,16 +264,15 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     return { ...this.#state, ttlMs };
   }
 
-  /** A request that was admitted before a deletion must not end the owner's next login. */
-  async #checkAgain(chain: readonly Login[]): Promise<void> {
-    const ended = await this.#records.firstEnded(chain, 'look');
-    if (ended !== undefined) await this.#failAsEnded(ended);
-  }
-
-  async #failAsEnded(login: Login): Promise<never> {
-    this.#hasEnded = true;
-    await this.#refuse(this.#state.chain, login);
-    throw new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
+  /** Runs a command that requires this request's records, and refuses the request if one has ended since it was admitted. */
+  async #asCaller<T>(command: (chain: readonly Login[]) => Promise<T>): Promise<T> {
+    const { chain } = this.#state;
+    return command(chain).catch(async (error: LoginsError) => {
+      if (error.code !== 'NOT_LOGGED_IN') throw error;
+      this.#hasEnded = true;
+      await this.#refuse(chain, (await this.#records.firstEnded(chain.slice(0, -1), 'look')) ?? this.#current());
+      throw error;
+    });
   }
 
   /** Saves the session before the response, which a browser's next request could otherwise overtake. */
@@ -333,7 +338,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   #confirmed(): Login {
     const login = this.#current();
-    if (!this.isConfirmed) throw new LoginsError('CONFIRMATION_NEEDED', 'Confirm your password to end a device.');
+    if (!this.isConfirmed) throw new LoginsError('CONFIRMATION_NEEDED', 'Confirm your password first.');
     return login;
   }
 

@@ -1,7 +1,8 @@
 /** What the package reads from a session, and keeps in it. */
 import type { SessionData } from 'express-session';
-import { type LoginsOptions, userIdOf } from './options.ts';
-import type { Login } from './records.ts';
+import { userIdOf } from './core/options.ts';
+import type { Login } from './core/records.ts';
+import type { LoginsOptions } from './options.ts';
 
 export type Data = SessionData & Record<string, unknown>;
 

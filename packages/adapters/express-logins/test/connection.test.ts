@@ -7,7 +7,7 @@ import { Redis } from 'ioredis';
 import { createClient } from 'redis';
 import { freePort } from '../../../../test-kit/src/free-port.ts';
 import { until } from '../../../../test-kit/src/waiting.ts';
-import { sendThrough, sendTo } from '../src/connection.ts';
+import { sendThrough, sendTo } from '../src/core/connection.ts';
 
 /** Replies 1 to every command, unless `isIgnored`. It then emits `silence`, and never replies on that connection again. */
 async function startServer(isIgnored: (text: string, position: number) => boolean, port = 0) {

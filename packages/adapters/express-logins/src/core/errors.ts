@@ -4,7 +4,7 @@ const statuses = { NOT_LOGGED_IN: 401, CONFIRMATION_NEEDED: 403, MISCONFIGURED: 
 const networkFailure =
   /\bE(CONN[A-Z]+|HOST[A-Z]+|NET[A-Z]+|NOTFOUND|AI_AGAIN|PIPE|TIMEDOUT)\b|closed|disconnect|offline|timeout|retries/i;
 
-/** Express responds with its `status`, unless the application handles it. */
+/** Its `status` is the HTTP status to respond with, as Express does unless the application handles it. */
 export class LoginsError extends Error {
   override readonly name = 'LoginsError';
   readonly code: 'NOT_LOGGED_IN' | 'CONFIRMATION_NEEDED' | 'MISCONFIGURED' | 'UNAVAILABLE';
@@ -25,6 +25,10 @@ export function unavailable(problem: string): LoginsError {
   return new LoginsError('UNAVAILABLE', `Holdfast logins: ${problem}`);
 }
 
+export function loginEnded(): LoginsError {
+  return new LoginsError('NOT_LOGGED_IN', 'This login has ended.');
+}
+
 function textOf(failure: unknown): string {
   const { message = '', code = '' } = failure as { readonly message?: string; readonly code?: string };
   return message || code || String(failure?.constructor.name);
@@ -40,9 +44,10 @@ export function isNetworkFailure(failure: unknown): boolean {
 export function explained(failure: unknown): LoginsError {
   if (failure instanceof LoginsError) return failure;
   const message = textOf(failure);
+  if (message.startsWith('NOLOGIN')) return loginEnded();
   if (/unknown command|^ERR syntax error/i.test(message))
     return misconfigured(
-      'the server does not know this command on login records. Upgrade the proxy, or correct a URL that leads to Redis.',
+      'the server does not know this command on login records. Upgrade the proxies before the packages, or correct a URL that leads to Redis.',
     );
   if (/^(WRONGPASS|NOAUTH)/.test(message))
     return misconfigured('the token was refused. Put one from `holdfast token create NAME --role app` into the URL.');

@@ -63,19 +63,21 @@ function throughIoRedis(client: IoRedis): Attempt {
   };
 }
 
-export function sendTo(url: string): Send {
+/** @param closed closes the connections for good */
+export function sendTo(url: string, closed?: AbortSignal): Send {
   if (!URL.canParse(url) || !/^rediss?:/.test(url))
     throw misconfigured('the URL must look like redis://:TOKEN@127.0.0.1:6379, or be memory://.');
   // A connection's replies keep their order, so a user with very many records would delay everybody's checks.
-  const [forUsers, forRecords] = [connecting(url), connecting(url)];
-  return (...words) =>
-    (words[0] === 'SESSION.LIST' || words[0] === 'SESSION.DELUSER' ? forUsers : forRecords)(...words);
+  const [forUsers, forRecords] = [connecting(url, closed), connecting(url, closed)];
+  return (...words) => (/\.(DEVICES|END\w+|DELUSER)$/.test(words[0] ?? '') ? forUsers : forRecords)(...words);
 }
 
 /** Connects at the first command, and again at the first one after a failure, so that each request learns why it cannot. */
-function connecting(url: string): Send {
+function connecting(url: string, closed: AbortSignal | undefined): Send {
   let connection: OwnConnection | undefined;
+  closed?.addEventListener('abort', () => connection?.close());
   return guarded((words, signal) => {
+    closed?.throwIfAborted();
     if (!connection?.isUsable) connection = new OwnConnection(url);
     const used = connection;
     // A connection that a firewall or a dead host has silenced reports no error, while a new one may work.
@@ -92,13 +94,16 @@ interface OwnClient {
   disconnect(): Promise<void>;
 }
 
-class OwnConnection {
+type OnInvalidate = (key: Buffer | null) => void;
+
+export class OwnConnection {
   readonly #connected: Promise<OwnClient>;
   #client: OwnClient | undefined;
   #isClosed = false;
 
-  constructor(url: string) {
-    this.#connected = this.#connect(url);
+  /** @param onInvalidate turns tracking on, and gets each invalidated key, or null for all keys */
+  constructor(url: string, onInvalidate?: OnInvalidate) {
+    this.#connected = this.#connect(url, onInvalidate);
     this.#connected.catch(() => this.close());
   }
 
@@ -117,9 +122,12 @@ class OwnConnection {
     else this.#client.disconnect().catch(() => {});
   }
 
-  async #connect(url: string): Promise<OwnClient> {
+  async #connect(url: string, onInvalidate: OnInvalidate | undefined): Promise<OwnClient> {
     const { createClient } = await nodeRedis();
-    const client = createClient({ url, socket: { reconnectStrategy: false } }).on('error', () => {});
+    if (this.#isClosed) throw new Error('the connection was closed');
+    const tracking = onInvalidate && ({ RESP: 3, emitInvalidate: true } as const);
+    const client = createClient({ url, socket: { reconnectStrategy: false }, ...tracking }).on('error', () => {});
+    if (onInvalidate) client.on('invalidate', onInvalidate);
     // Only a running command's timer keeps the process alive.
     client.unref();
     this.#client = client;
