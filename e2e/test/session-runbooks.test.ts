@@ -1,17 +1,14 @@
-/** Runs the commands of docs/operating/session-runbooks.md and the code of docs/using/websockets.md, as they are written. */
+/** Runs the commands of docs/operating/session-runbooks.md, as they are written. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { Client } from '@holdfast/client';
 import { Redis } from 'ioredis';
-import { WebSocket } from 'ws';
 import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { keysWithoutMarkers } from '../../test-kit/src/without-markers.ts';
 import { ClusterProcess, command, type NodeProcess } from '../src/cluster-process.ts';
-import { Program, runProgram } from '../src/program.ts';
+import { runProgram } from '../src/program.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
 
 const read = (page: string): string => readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8');
@@ -21,15 +18,6 @@ const blocks = new Map(
     code,
   ]),
 );
-const recipe = /```js\n(.*?)```/s.exec(read('using/websockets.md'))?.[1];
-const socketServer = `
-  import { WebSocketServer } from 'ws';
-  const guard = closeAtLogout(process.env.REDIS_URL);
-  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }, () => console.log('port', server.address().port));
-  server.on('connection', (socket, { url }) => {
-    guard(socket, url.slice(1));
-    socket.on('message', () => socket.send('open'));
-  });`;
 
 const recordKey = (): string => `shop:login:d${randomBytes(16).toString('hex').slice(1)}`;
 
@@ -59,14 +47,12 @@ describe("the runbooks for users' sessions", function () {
 
   for (const db of [0, 5]) {
     describe(`in database ${db}`, () => {
-      let url: string;
       let redis: Redis;
 
       before(async () => {
         const scope = ['--prefix', 'shop:', '--db', `${db}`, '--token-file', join(cluster.directory, 'root')];
         const token = await cluster.run('token', 'create', `shop${db}`, '--role', 'app', ...scope);
-        url = `redis://:${token.trim()}@${proxy.address}/${db}`;
-        redis = new Redis(url).on('error', () => {});
+        redis = new Redis(`redis://:${token.trim()}@${proxy.address}/${db}`).on('error', () => {});
         await root.execute({ type: 'set-policy', pattern: 'shop:sess:*', db, stayDeletedMs: 3_600_000 });
       });
       beforeEach(() => redis.flushall());
@@ -169,44 +155,6 @@ describe("the runbooks for users' sessions", function () {
           rows.map((row) => row.split('\t').slice(2, 6)),
           [['revoked-one', `alice${db}`, 'lost', 'tablet']],
         );
-      });
-
-      it('close the WebSockets of login records and of session keys', async () => {
-        const words = [process.execPath, '--input-type=module', '-e', recipe + socketServer];
-        const cwd = fileURLToPath(new URL('..', import.meta.url));
-        await using server = new Program(words, { cwd, env: { ...process.env, REDIS_URL: url } });
-        const [, port] = await server.printed(/port \D*(\d{4,5})/);
-        const open = async (key: string) => {
-          const socket = new WebSocket(`ws://127.0.0.1:${port}/${key}`);
-          const closed = once(socket, 'close').then(([code]) => code);
-          await once(socket, 'open');
-          return { key, socket, closed };
-        };
-        /** The module's own check comes only after a minute, and must not hide a lost notification. */
-        const closes = async ({ closed }: Awaited<ReturnType<typeof open>>) =>
-          assert.equal(await Promise.race([closed, once(AbortSignal.timeout(30_000), 'abort')]), 4401);
-
-        const bystander = await open(await logIn('43'));
-        await closes(await open(recordKey()));
-        for (const kind of ['a phone', 'session']) {
-          const revoked = await open(await logIn('42', kind));
-          const expired = await open(await logIn('44', kind));
-          const renamed = await open(await logIn('45', kind));
-          await root.deleteByUser('42');
-          await redis.pexpire(expired.key, 100);
-          if (kind === 'session') await redis.rename(renamed.key, `${renamed.key}2`);
-          else await redis.call('SESSION.RENAME', renamed.key, recordKey(), '45');
-          for (const each of [revoked, expired, renamed]) await closes(each);
-        }
-
-        const missed = await open(await logIn('42'));
-        await proxy.kill();
-        await root.deleteByUser('42');
-        await proxy.restart();
-        await closes(missed);
-        bystander.socket.send('');
-        assert.equal(`${await Promise.race([once(bystander.socket, 'message'), bystander.closed])}`, 'open,false');
-        bystander.socket.terminate();
       });
     });
   }

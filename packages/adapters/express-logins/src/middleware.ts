@@ -43,7 +43,7 @@ export interface Logins {
 /** Use the result after express-session, and before `passport.session()`. */
 export function expressLogins(options: LoginsOptions): Logins {
   checkOptions(options);
-  const records = new Records(options);
+  const records = new Records(options, true);
   const watcher = new EndWatcher(records, options);
   const api = apiOf(records, watcher, apiOptionsOf(options));
   const guard = new Guard(records, options);

@@ -58,7 +58,7 @@ describe("the package's own connection", () => {
     assert.ok(sockets.length <= 4, `${sockets.length} connections`);
   });
 
-  for (const slow of ['SESSION.LIST', 'SESSION.DELUSER']) {
+  for (const slow of ['SESSION.DEVICES', 'SESSION.ENDDEVICE', 'SESSION.ENDOTHERS', 'SESSION.DELUSER']) {
     it(`lets a check pass a slow ${slow}`, async () => {
       using started = await startServer((text) => text.includes(slow));
       started.send(slow, 'ann').catch(() => {});

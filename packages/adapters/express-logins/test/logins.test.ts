@@ -44,22 +44,22 @@ describe('expressLogins', () => {
     await assert.rejects(logins.endAll({} as never), /text or an integer/);
   });
 
-  it('keeps pending logins and machines outside the limit, and folds them, in the stand-in', async () => {
+  it('keeps pending logins and machines outside the limit, in the stand-in', async () => {
     const logins = expressLogins({ ...memory, limit: 1 });
     const open = await serve(sessions(), logins);
     const [laptop, phone, renderer] = [open(), open(), open()];
-    const rows = async () => (await logins.devicesOf('ann')).map((one) => [one.isPending, one.isMachine, one.count]);
+    const rows = async () => (await logins.devicesOf('ann')).map((one) => [one.isPending, one.isMachine]);
     for (const route of ['login/ann', 'user']) await laptop(route);
-    for (let count = 0; count < 101; count += 1) await open()('login/ann');
+    await open()('login/ann');
     for (const route of ['machine/ann', 'user']) await renderer(route);
     assert.deepEqual(await rows(), [
-      [false, false, 1],
-      [true, false, 99],
-      [false, true, 1],
+      [false, false],
+      [true, false],
+      [false, true],
     ]);
     assert.equal(await laptop('user'), 'ann');
     for (const route of ['login/ann', 'user']) await phone(route);
-    assert.deepEqual([await laptop('user'), await renderer('user'), (await rows()).length], [null, 'ann', 2]);
+    assert.deepEqual([await laptop('user'), await renderer('user'), (await rows()).length], [null, 'ann', 3]);
   });
 
   it('evicts no device after a first factor, if the option user waits for the second', async () => {

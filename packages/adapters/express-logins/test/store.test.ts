@@ -14,7 +14,7 @@ import { memory, sessions, useApplications } from './application.ts';
 
 /** A client of the stand-in that shows its commands, and has no transition records. `fail` may return an error's text. */
 function watchedClient(fail: (words: string[]) => string | false = () => false) {
-  const [send, commands] = [standIn(), [] as string[][]];
+  const [send, commands] = [standIn(true), [] as string[][]];
   const sendCommand = async (words: string[]): Promise<unknown> => {
     commands.push(words);
     const error = fail(words);
@@ -186,7 +186,7 @@ describe("expressLogins and the sessions' store", () => {
 
   it('names the upgrade if a proxy rejects a command', async () => {
     const logins = expressLogins(watchedClient(() => 'ERR syntax error').options);
-    await assert.rejects(logins.endAll('ann'), /Upgrade the proxy/);
+    await assert.rejects(logins.endAll('ann'), /Upgrade the proxies before the packages/);
   });
 
   it('sends a new address once a minute, because the server may not have taken it', async () => {
@@ -199,19 +199,17 @@ describe("expressLogins and the sessions' store", () => {
     const pagesFrom = async (address: string): Promise<[number, unknown]> => {
       [ip, commands.length] = [address, 0];
       for (let page = 0; page < 3; page += 1) await browser('user');
-      return [commands.length, (await logins.devicesOf('ann'))[0]?.addresses];
+      return [commands.length, commands.filter((words) => words[3] === 'ADDRESS').map((words) => words[4])];
     };
     Date.now = () => now() + laterMs;
     try {
       await browser('login/ann');
-      assert.deepEqual(await pagesFrom('192.0.2.1'), [3, ['192.0.2.1']]);
-      assert.deepEqual(await pagesFrom('192.0.2.2'), [4, ['192.0.2.2', '192.0.2.1']]);
-      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.2', '192.0.2.1']]);
+      assert.deepEqual(await pagesFrom('192.0.2.1'), [3, []]);
+      assert.deepEqual(await pagesFrom('192.0.2.2'), [4, ['192.0.2.2']]);
+      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.3']]);
+      assert.deepEqual(await pagesFrom('192.0.2.2'), [3, []]);
       laterMs = 61_000;
-      assert.deepEqual(await pagesFrom('192.0.2.4'), [4, ['192.0.2.4', '192.0.2.2', '192.0.2.1']]);
-      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.4', '192.0.2.2', '192.0.2.1']]);
-      laterMs += 61_000;
-      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.3', '192.0.2.4', '192.0.2.2']]);
+      assert.deepEqual(await pagesFrom('192.0.2.3'), [4, ['192.0.2.3']]);
     } finally {
       Date.now = now;
     }

@@ -107,8 +107,7 @@ export function apiOf(records: Records, watcher: EndWatcher, defaults: LoginsApi
     devices: async (user, options = {}) => records.list(userIdOf(user), callersOf(options)),
     async endDevice(user, id, options = {}) {
       checkNames(options, ['caller', 'reason']);
-      const { reason = options.caller === undefined ? 'application' : 'other-device' } = options;
-      return records.endDevice(userIdOf(user), id, callersOf(options), reason);
+      return records.endDevice(userIdOf(user), id, callersOf(options), options.reason ?? 'other-device');
     },
     onEnd: (login, callback) => watcher.watch(chainOf(login), callback),
     async close() {

@@ -123,7 +123,7 @@ export class EndWatcher {
   }
 
   #warn(problem: string): void {
-    if (problem !== this.#warning && this.#watches.size > 0) this.#log(`${problem} Until then, onEnd misses logouts, and keeps trying.`);
+    if (problem !== this.#warning && this.#watches.size > 0) this.#log(`${problem.replace(/\.?$/, '.')} Meanwhile, onEnd keeps trying, and reports no logout.`);
     this.#warning = problem;
   }
 }

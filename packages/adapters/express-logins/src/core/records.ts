@@ -59,14 +59,14 @@ export function idOf(login: Login): string {
   return letter + hash('sha256', login.secret ?? login.user).slice(0, 31);
 }
 
-function senderFor({ url = '', client, log = console.warn }: Options, closed: AbortSignal): Send {
+function senderFor({ url = '', client, log = console.warn }: Options, closed: AbortSignal, hasSessions: boolean): Send {
   if (client !== undefined) return sendThrough(client);
   if (url !== 'memory://') return sendTo(url, closed);
   const { NODE_ENV } = process.env;
   if (NODE_ENV === 'production') throw misconfigured("memory:// protects nothing in production. Use the proxy's URL.");
   if (NODE_ENV !== 'test')
     log('Holdfast logins: memory:// is for tests and development. Other processes see no logout.');
-  return standIn();
+  return standIn(hasSessions);
 }
 
 export class Records {
@@ -76,8 +76,9 @@ export class Records {
   readonly #options: Options;
   readonly #closing = new AbortController();
 
-  constructor(options: Options) {
-    this.send = senderFor(options, this.#closing.signal);
+  /** @param hasSessions the secrets come from sessions, which outlive the stand-in's records */
+  constructor(options: Options, hasSessions = false) {
+    this.send = senderFor(options, this.#closing.signal, hasSessions);
     this.prefix = `${options.prefix}login:`;
     this.#options = options;
   }

@@ -24,9 +24,12 @@ const argumentCounts: Readonly<Record<string, number>> = { CALLER: 2, RENAME: 2,
 const kinds = { d: 'device', i: 'impersonation', k: 'token', t: 'transition' } as const;
 const kindOf = (key: string) => kinds[key.at(-ID_LENGTH) as keyof typeof kinds];
 
-/** Runs the commands of `Records` in this process, for one prefix. It folds no rows, and keeps only a login's first address. */
-export function standIn(): Send {
-  const records = new MemoryRecords();
+/**
+ * Runs the commands of `Records` in this process, for one prefix. It folds no rows, and keeps only a login's first address.
+ * @param admitsUnknown a login exists unless it has ended here, so that a restart logs no session out. A token must always be known.
+ */
+export function standIn(admitsUnknown: boolean): Send {
+  const records = new MemoryRecords(admitsUnknown);
   return async (command, first = '', ...rest) => {
     const [second = '', value = ''] = rest;
     const options = optionsOf(rest.slice(command === 'SESSION.CREATE' ? 2 : /CHECK|ENDDEVICE/.test(command) ? 1 : 0));
@@ -57,13 +60,17 @@ class MemoryRecords {
   /** In the order of their last use. */
   readonly #entries = new Map<string, Entry>();
   readonly #ended = new Set<string>();
+  readonly #admitsUnknown: boolean;
   #created = 0;
 
-  /** A login that has not ended here exists, so that a restart logs nobody out. A token must be known, because it is the only credential. */
+  constructor(admitsUnknown: boolean) {
+    this.#admitsUnknown = admitsUnknown;
+  }
+
   has(key: string, user?: string): boolean {
     const entry = this.#entries.get(key);
     if (entry !== undefined) return entry.endsMs > Date.now() && entry.user === (user ?? entry.user);
-    return kindOf(key) === 'transition' || (kindOf(key) !== 'token' && !this.#ended.has(key));
+    return kindOf(key) === 'transition' || (this.#admitsUnknown && kindOf(key) !== 'token' && !this.#ended.has(key));
   }
 
   keysOf(user: string): string[] {
