@@ -55,7 +55,7 @@ describe('the recipes for sockets', function () {
     rootFile = join(cluster.directory, 'root');
     writeFileSync(rootFile, randomBytes(32).toString('hex'), { mode: 0o600 });
     await cluster.add(['--token-file', rootFile]);
-    proxy = await ProxyProcess.start(cluster.addresses, ['--timeout', '2s']);
+    proxy = await ProxyProcess.start(cluster.addresses);
     const token = await run('token', 'create', 'shop', '--role', 'app', '--prefix', 'shop:', '--db', '5');
     const LOGINS_URL = `redis://:${token.trim()}@${proxy.address}/5`;
     redis = new Redis(LOGINS_URL).on('error', () => {});
