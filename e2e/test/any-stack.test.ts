@@ -27,7 +27,11 @@ describe('logins without a framework', function () {
       const code = [...read('any-stack.md').matchAll(/```js\n(.*?)```/gs)].map(([, block]) => block).join('');
       const program = code.replace('redis://:TOKEN@127.0.0.1:6379', where === 'a node' ? url() : where);
       const words = [process.execPath, ...process.execArgv, '--input-type=module', '-e', program];
-      const { stdout, stderr, code: exitCode } = await runProgram(words, { cwd: fileURLToPath(new URL('..', import.meta.url)) });
+      const {
+        stdout,
+        stderr,
+        code: exitCode,
+      } = await runProgram(words, { cwd: fileURLToPath(new URL('..', import.meta.url)) });
       assert.equal(exitCode, 0, stderr);
       assert.equal(stdout, [...code.matchAll(/; \/\/ (.*\n)/g)].map(([, line]) => line).join(''));
     });
@@ -44,7 +48,9 @@ describe('logins without a framework', function () {
 
   it("accept a secret whose key that page's script has derived", async () => {
     const script = /```sh key\n(.*?)```/s.exec(read('other-languages.md'))?.[1];
-    const [secret, key = ''] = (await runProgram(['sh', '-ec', `${script}echo "$secret $key"`])).stdout.trim().split(' ');
+    const [secret, key = ''] = (await runProgram(['sh', '-ec', `${script}echo "$secret $key"`])).stdout
+      .trim()
+      .split(' ');
     await redis.call('SESSION.CREATE', key, '42', '{}', 'PX', 60_000);
     assert.equal(await logins.check(42, secret), true);
   });
@@ -57,7 +63,10 @@ describe('logins without a framework', function () {
     const secrets = [await limited.start('ann'), await limited.start('ann')];
     for (const secret of secrets) assert.equal(await limited.check('ann', secret), true);
     const rows = (await logins.devices('ann')).map(({ kind, label }) => [kind, kind === 'token' && label]);
-    assert.deepEqual(rows, [['token', 'Büro'], ['device', false]]);
+    assert.deepEqual(rows, [
+      ['token', 'Büro'],
+      ['device', false],
+    ]);
     const renewed = await logins.endOthers('ann', token);
     assert.deepEqual([renewed.count, (await logins.devices('ann')).map(({ kind }) => kind)], [1, ['token']]);
     assert.deepEqual([await logins.endAll('ann'), await logins.check('ann', renewed.secret)], [1, false]);
@@ -66,10 +75,13 @@ describe('logins without a framework', function () {
   it('let no ended login end a later one, or leave a token, in 300 races', async () => {
     await inParallel(300, 20, async (user) => {
       const caller = { user, secret: await logins.start(user) };
-      const attempt = () => (user % 2 === 0 ? logins.endOthers(user, caller.secret) : logins.start(user, { token: 'CI', caller }));
+      const attempt = () =>
+        user % 2 === 0 ? logins.endOthers(user, caller.secret) : logins.start(user, { token: 'CI', caller });
       const owner = redis.call('SESSION.DELUSER', user).then(() => logins.start(user));
       const [secret] = await Promise.all([owner, attempt().catch(({ status }) => assert.equal(status, 401))]);
-      const [own = assert.fail('the later login has ended'), ...others] = await logins.devices(user, { caller: { user, secret } });
+      const [own = assert.fail('the later login has ended'), ...others] = await logins.devices(user, {
+        caller: { user, secret },
+      });
       assert.deepEqual([own.isCurrent, others], [true, []]);
       await assert.rejects(attempt(), hasEnded);
       await assert.rejects(logins.endDevice(user, own.id, { caller }), hasEnded);

@@ -60,7 +60,10 @@ describe('the recipes for sockets', function () {
     const LOGINS_URL = `redis://:${token.trim()}@${proxy.address}/5`;
     redis = new Redis(LOGINS_URL).on('error', () => {});
     const words = [process.execPath, ...process.execArgv, '--input-type=module', '-e', application];
-    server = new Program(words, { cwd: fileURLToPath(new URL('..', import.meta.url)), env: { ...process.env, LOGINS_URL } });
+    server = new Program(words, {
+      cwd: fileURLToPath(new URL('..', import.meta.url)),
+      env: { ...process.env, LOGINS_URL },
+    });
     const ports = (await server.printed(/ports (\d+) (\d+)\n/)).slice(1);
     [origin = '', ioOrigin = ''] = ports.map((port) => `http://127.0.0.1:${port}`);
   });
@@ -83,7 +86,11 @@ describe('the recipes for sockets', function () {
     const socket = new WebSocket(origin, { headers: { cookie } });
     await once(socket, 'open');
     const closed = once(socket, 'close').then(([code]) => code);
-    return { closed, echo: () => Promise.all([once(socket, 'message'), socket.send('')]), close: () => socket.terminate() };
+    return {
+      closed,
+      echo: () => Promise.all([once(socket, 'message'), socket.send('')]),
+      close: () => socket.terminate(),
+    };
   }
 
   /** One connection with three namespaces. */
@@ -113,14 +120,20 @@ describe('the recipes for sockets', function () {
     assert.deepEqual(new Set(others.map((one) => one.status)), new Set(['rejected']));
   }
   async function assertOpen(sockets: readonly OpenSocket[]): Promise<void> {
-    await Promise.all(sockets.map(({ echo, closed }) => Promise.race([echo(), closed.then((why) => assert.fail(`closed: ${why}`))])));
+    await Promise.all(
+      sockets.map(({ echo, closed }) => Promise.race([echo(), closed.then((why) => assert.fail(`closed: ${why}`))])),
+    );
   }
   async function assertClosed(sockets: readonly OpenSocket[]): Promise<void> {
     assert.equal((await Promise.all(sockets.map(({ closed }) => closed)))[0], 4401);
   }
 
   it("close a deleted user's sockets and her impersonation's, and no others", async () => {
-    const cookies = [await get('/login/admin'), await get('/login/ann', await get('/login/admin')), await get('/login/ann')];
+    const cookies = [
+      await get('/login/admin'),
+      await get('/login/ann', await get('/login/admin')),
+      await get('/login/ann'),
+    ];
     const [admins = [], impersonating = [], anns = []] = await Promise.all(cookies.map(open));
     await run('delete', '--user', 'admin');
     await assertClosed([...admins, ...impersonating]);

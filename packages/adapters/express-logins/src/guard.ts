@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { LoginsOptions } from './options.ts';
 import type { CheckKind, Login, Records } from './core/records.ts';
+import type { LoginsOptions } from './options.ts';
 import { SentAddresses } from './sent-addresses.ts';
 import { type Data, fieldOf, logRefusal, type State, stateOf, userFieldsOf, userOf } from './session-state.ts';
 

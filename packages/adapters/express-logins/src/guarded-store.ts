@@ -1,7 +1,8 @@
 /** Checks a login where its session is loaded, which covers sockets and `reload()`, and ends it where its session is destroyed. */
+
+import type { CheckKind } from './core/records.ts';
 import type { Guard } from './guard.ts';
 import type { SessionStore } from './options.ts';
-import type { CheckKind } from './core/records.ts';
 import type { Data } from './session-state.ts';
 
 type Done<T> = (error: unknown, result?: T) => void;

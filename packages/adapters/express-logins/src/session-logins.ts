@@ -192,7 +192,9 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   async endOthers({ reason = 'other-device' }: EndOptions = {}): Promise<number> {
     const login = this.#confirmed();
     this.#checkHeaders();
-    const { renewed, count } = await this.#asCaller((chain) => this.#records.endOthers(login, chain.slice(0, -1), reason));
+    const { renewed, count } = await this.#asCaller((chain) =>
+      this.#records.endOthers(login, chain.slice(0, -1), reason),
+    );
     await this.#store({ ...this.#state, chain: [...this.#state.chain.slice(0, -1), renewed] }, true);
     if (!login.isImpersonation && readRemembered(this.#req, this.#options.prefix)?.secret === login.secret)
       this.#setCookie();

@@ -15,8 +15,18 @@ const UNKNOWN = 'x'.repeat(32);
 describe('createLogins', () => {
   it('imports no package but redis', async () => {
     const entryPoints = [fileURLToPath(new URL('../src/core/index.ts', import.meta.url))];
-    const { metafile } = await build({ entryPoints, bundle: true, write: false, metafile: true, platform: 'node', external: ['redis'] });
-    assert.deepEqual(Object.keys(metafile.inputs).filter((path) => !path.includes('src/core/')), []);
+    const { metafile } = await build({
+      entryPoints,
+      bundle: true,
+      write: false,
+      metafile: true,
+      platform: 'node',
+      external: ['redis'],
+    });
+    assert.deepEqual(
+      Object.keys(metafile.inputs).filter((path) => !path.includes('src/core/')),
+      [],
+    );
   });
 
   it('names a wrong option', async () => {
@@ -37,7 +47,8 @@ describe('createLogins', () => {
       await assert.rejects(logins.endOthers('ann', secret), hasEnded);
       await assert.rejects(logins.start('ann', { caller: { user: 'ann', secret } }), hasEnded);
     }
-    for (const caller of [null, []] as never[]) await assert.rejects(logins.endDevice('ann', 'd', { caller }), hasEnded);
+    for (const caller of [null, []] as never[])
+      await assert.rejects(logins.endDevice('ann', 'd', { caller }), hasEnded);
     assert.equal(await logins.check(undefined, UNKNOWN), false);
     assert.throws(() => logins.onEnd([], () => {}), /needs the option url/);
   });
@@ -87,9 +98,15 @@ describe('tokens under Express', () => {
     assert.equal(await browser('token'), 401);
     await browser('login/ann');
     const token = await browser('token');
-    assert.deepEqual([await check(token), await check(`k.${UNKNOWN}`), await browser('kinds')], [true, false, ['device', 'token']]);
+    assert.deepEqual(
+      [await check(token), await check(`k.${UNKNOWN}`), await browser('kinds')],
+      [true, false, ['device', 'token']],
+    );
     assert.deepEqual([await browser('others'), await check(token)], [1, false]);
-    assert.deepEqual([await browser('token/late'), await browser('user'), await logins.devicesOf('ann')], [401, null, []]);
+    assert.deepEqual(
+      [await browser('token/late'), await browser('user'), await logins.devicesOf('ann')],
+      [401, null, []],
+    );
     for (const route of ['login/admin', 'login/ann']) await browser(route);
     assert.equal(await browser('token'), 403);
   });

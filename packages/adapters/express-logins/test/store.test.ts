@@ -8,8 +8,8 @@ import { compileFunction } from 'node:vm';
 import { transform } from 'esbuild';
 import type { RequestHandler } from 'express';
 import session from 'express-session';
-import { expressLogins } from '../src/index.ts';
 import { standIn } from '../src/core/stand-in.ts';
+import { expressLogins } from '../src/index.ts';
 import { memory, sessions, useApplications } from './application.ts';
 
 /** A client of the stand-in that shows its commands, and has no transition records. `fail` may return an error's text. */

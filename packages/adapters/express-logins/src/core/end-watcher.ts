@@ -38,7 +38,8 @@ export class EndWatcher {
 
   /** An empty chain has ended already. @returns a function that stops watching */
   watch(chain: readonly Login[], callback: () => unknown): () => void {
-    if (this.#url === undefined) throw misconfigured('onEnd needs the option url, because it opens its own connection.');
+    if (this.#url === undefined)
+      throw misconfigured('onEnd needs the option url, because it opens its own connection.');
     if (typeof callback !== 'function') throw misconfigured('onEnd needs a function to call.');
     const keys = chain.map((login) => this.#records.keyOf(login));
     let calling: NodeJS.Immediate | undefined;
@@ -69,7 +70,8 @@ export class EndWatcher {
   }
 
   readonly #invalidate = (key: Buffer | null): void => {
-    for (const one of key === null ? this.#watches.keys() : [String(key)]) if (this.#watches.has(one)) this.#due.add(one);
+    for (const one of key === null ? this.#watches.keys() : [String(key)])
+      if (this.#watches.has(one)) this.#due.add(one);
   };
 
   /** Keeps a connection while anything is watched. */
@@ -105,7 +107,8 @@ export class EndWatcher {
       while (due.length > 0) {
         const keys = due.splice(0, BATCH);
         const replies = await send(keys.map((key) => ['EXISTS', key]));
-        for (const key of keys.filter((_, at) => replies[at] === 0)) for (const fire of this.#watches.get(key) ?? []) fire();
+        for (const key of keys.filter((_, at) => replies[at] === 0))
+          for (const fire of this.#watches.get(key) ?? []) fire();
       }
       if (round % ROUNDS_PER_PING === 0) await send([['PING']], PING_TIMEOUT_MS);
       this.#warning = '';
@@ -123,7 +126,8 @@ export class EndWatcher {
   }
 
   #warn(problem: string): void {
-    if (problem !== this.#warning && this.#watches.size > 0) this.#log(`${problem.replace(/\.?$/, '.')} Meanwhile, onEnd keeps trying, and reports no logout.`);
+    if (problem !== this.#warning && this.#watches.size > 0)
+      this.#log(`${problem.replace(/\.?$/, '.')} Meanwhile, onEnd keeps trying, and reports no logout.`);
     this.#warning = problem;
   }
 }

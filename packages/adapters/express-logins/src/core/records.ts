@@ -6,7 +6,9 @@ import { misconfigured } from './errors.ts';
 import { type LoginsApiOptions, userIdOf } from './options.ts';
 import { standIn } from './stand-in.ts';
 
-type Options = Pick<LoginsApiOptions, 'url' | 'client' | 'prefix' | 'log'> & { readonly addresses?: boolean | undefined };
+type Options = Pick<LoginsApiOptions, 'url' | 'client' | 'prefix' | 'log'> & {
+  readonly addresses?: boolean | undefined;
+};
 
 /** What a session must keep to find its record. A login from before the package has no secret. */
 export interface Login {
@@ -133,8 +135,7 @@ export class Records {
 
   /** Replaces the TTLs of the records. A transition record keeps its own. */
   async extend(chain: readonly Login[], ttlMs: number): Promise<void> {
-    const extend = (login: Login) =>
-      this.send('SESSION.CHECK', this.keyOf(login), login.user, 'PX', withMargin(ttlMs));
+    const extend = (login: Login) => this.send('SESSION.CHECK', this.keyOf(login), login.user, 'PX', withMargin(ttlMs));
     await Promise.all(chain.filter(({ secret }) => secret !== undefined).map(extend));
   }
 
@@ -160,10 +161,17 @@ export class Records {
   }
 
   /** Also moves the login's record to a new secret. @param earlier the logins that an impersonation depends on */
-  async endOthers(login: Login, earlier: readonly Login[], reason: string): Promise<{ renewed: WithSecret; count: number }> {
+  async endOthers(
+    login: Login,
+    earlier: readonly Login[],
+    reason: string,
+  ): Promise<{ renewed: WithSecret; count: number }> {
     const renewed = { ...login, secret: newSecret(isToken(login)) };
     const rename = ['RENAME', this.keyOf(login), this.keyOf(renewed)];
-    return { renewed, count: await this.#endSeveral(['SESSION.ENDOTHERS', login.user], [...earlier, login], reason, rename) };
+    return {
+      renewed,
+      count: await this.#endSeveral(['SESSION.ENDOTHERS', login.user], [...earlier, login], reason, rename),
+    };
   }
 
   endAll(user: string, reason: string): Promise<number> {
@@ -213,7 +221,12 @@ export class Records {
     await this.send('SESSION.END', this.keyOf(login), 'REASON', String(reason));
   }
 
-  async #endSeveral(words: string[], callers: readonly Login[], reason: string, rename: string[] = []): Promise<number> {
+  async #endSeveral(
+    words: string[],
+    callers: readonly Login[],
+    reason: string,
+    rename: string[] = [],
+  ): Promise<number> {
     // A reason of another type must not fail the ending.
     const options = ['PREFIX', this.prefix, ...this.#callers(callers), ...rename, 'REASON', String(reason)];
     return Number(await this.send(...words, ...options));

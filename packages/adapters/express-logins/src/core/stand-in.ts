@@ -1,5 +1,6 @@
 import type { Send } from './connection.ts';
 import type { Row } from './devices.ts';
+import { loginEnded } from './errors.ts';
 
 interface Entry {
   readonly user: string;
@@ -35,13 +36,13 @@ export function standIn(admitsUnknown: boolean): Send {
     const options = optionsOf(rest.slice(command === 'SESSION.CREATE' ? 2 : /CHECK|ENDDEVICE/.test(command) ? 1 : 0));
     const { CALLER: callers = [], RENAME: [key = '', newKey = ''] = [] } = options;
     if (command === 'SESSION.DEVICES') return records.rows(first, callers);
-    if (callers.some((caller, at) => at % 2 === 0 && !records.has(caller, callers[at + 1])))
-      throw new Error("NOLOGIN the caller's login has ended");
+    if (callers.some((caller, at) => at % 2 === 0 && !records.has(caller, callers[at + 1]))) throw loginEnded();
     if (command === 'SESSION.CREATE') return records.create(first, second, value, options);
     if (command === 'SESSION.CHECK') return Number(records.check(first, second, options.PX === undefined));
     if (command === 'EXISTS') return Number(records.has(first));
     if (command === 'SESSION.END') return records.end([first]);
-    if (command === 'SESSION.ENDDEVICE') return records.end(records.keysOf(first).filter((one) => one.slice(-ID_LENGTH) === second));
+    if (command === 'SESSION.ENDDEVICE')
+      return records.end(records.keysOf(first).filter((one) => one.slice(-ID_LENGTH) === second));
     if (command === 'SESSION.ENDOTHERS') records.rename(key, newKey, first);
     // The stand-in needs neither the transition's marker nor tracking.
     else if (command !== 'SESSION.DELUSER') return null;
@@ -82,7 +83,11 @@ class MemoryRecords {
     return entries
       .sort(([, left], [, right]) => left.position - right.position)
       .map(([key, { state, createdMs, usedMs, label, agent, address }]) => {
-        const [id, isCurrent, addresses] = [key.slice(-ID_LENGTH), Number(callers.includes(key)), address ? [address] : []];
+        const [id, isCurrent, addresses] = [
+          key.slice(-ID_LENGTH),
+          Number(callers.includes(key)),
+          address ? [address] : [],
+        ];
         return [id, kindOf(key), state, isCurrent, 1, createdMs, usedMs, label, agent, address, addresses];
       });
   }
