@@ -1,6 +1,8 @@
 /** Runs docs/using/any-stack.md and other-languages.md as they are written, and `holdfast/logins` on a real node. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { createLogins, type LoginsApi } from '../../packages/adapters/express-logins/src/core/index.ts';
 import { useRedisNode } from '../../test-kit/src/redis-node.ts';
@@ -86,6 +88,30 @@ describe('logins without a framework', function () {
       await assert.rejects(attempt(), hasEnded);
       await assert.rejects(logins.endDevice(user, own.id, { caller }), hasEnded);
     });
+  });
+
+  it('replace a connection that has gone silent, and report the logout that it missed', async () => {
+    const pairs: [Socket, Socket][] = [];
+    const relay = createServer((near) => {
+      const far = connect(server.port, server.host);
+      pairs.push([near, far]);
+      near.on('error', () => {}).pipe(far).pipe(near);
+    });
+    await once(relay.listen(0, '127.0.0.1'), 'listening');
+    const watching = createLogins({ url: `redis://127.0.0.1:${(relay.address() as AddressInfo).port}`, prefix: 'shop:', log() {} });
+    const ending = (user: string, secret: string) => new Promise<void>((resolve) => watching.onEnd({ user, secret }, resolve));
+    try {
+      const ended = ending('ann', await logins.start('ann'));
+      await ending('bob', 'x'.repeat(32));
+      for (const [near, far] of pairs) far.unpipe(near);
+      await logins.endAll('ann');
+      await ended;
+      assert.ok(pairs.length > 1);
+    } finally {
+      await watching.close();
+      for (const socket of pairs.flat()) socket.destroy();
+      relay.close();
+    }
   });
 
   it('watch ten thousand logins on one connection, which closes with the last watch', async () => {

@@ -1,6 +1,6 @@
 /** Runs the code of docs/using/websockets.md as it is written, through a proxy and with a scoped token. */
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { randomBytes, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -109,8 +109,9 @@ describe('the recipes for sockets', function () {
     const sockets = await Promise.all(attempts(cookie));
     opened.push(...sockets);
     // The watcher has checked these logins once a later watch has fired, so only an invalidation can close them now.
-    const last = await openWs(await get('/login/last'));
-    await redis.call('SESSION.DELUSER', 'last');
+    const user = randomUUID();
+    const last = await openWs(await get(`/login/${user}`));
+    await redis.call('SESSION.DELUSER', user);
     await last.closed;
     return sockets;
   }
