@@ -95,11 +95,19 @@ describe('logins without a framework', function () {
     const relay = createServer((near) => {
       const far = connect(server.port, server.host);
       pairs.push([near, far]);
-      near.on('error', () => {}).pipe(far).pipe(near);
+      near
+        .on('error', () => {})
+        .pipe(far)
+        .pipe(near);
     });
     await once(relay.listen(0, '127.0.0.1'), 'listening');
-    const watching = createLogins({ url: `redis://127.0.0.1:${(relay.address() as AddressInfo).port}`, prefix: 'shop:', log() {} });
-    const ending = (user: string, secret: string) => new Promise<void>((resolve) => watching.onEnd({ user, secret }, resolve));
+    const watching = createLogins({
+      url: `redis://127.0.0.1:${(relay.address() as AddressInfo).port}`,
+      prefix: 'shop:',
+      log() {},
+    });
+    const ending = (user: string, secret: string) =>
+      new Promise<void>((resolve) => watching.onEnd({ user, secret }, resolve));
     try {
       const ended = ending('ann', await logins.start('ann'));
       await ending('bob', 'x'.repeat(32));
