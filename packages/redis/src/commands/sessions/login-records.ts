@@ -40,18 +40,18 @@ const createOptions = {
 };
 
 export async function create(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  const id = idIn(args[1], database, 'session.create');
   const options = new Options(args, 4, createOptions, ['CALLER']);
-  const store = storeIn(database, args, options);
+  const store = storeIn(database, id, args, options);
   const callers = callersIn(options, database, 'session.create');
-  if (callers.length > 0 && loginKeyOf(store.id)?.kind === 'transition')
+  if (callers.length > 0 && loginKeyOf(id)?.kind === 'transition')
     throw new ReplyError('ERR no request creates a transition record: omit CALLER');
   database.noteWrite();
   await createRecord(database.requester, store, callers).catch(fail);
   return ok;
 }
 
-function storeIn(database: Database, args: readonly Buffer[], options: Options): Store {
-  const id = idIn(args[1], database, 'session.create');
+function storeIn(database: Database, id: string, args: readonly Buffer[], options: Options): Store {
   const user = userIn(args[2]);
   if (!options.has('PX')) throw new ReplyError(`${SYNTAX_ERROR}: a login record needs a TTL, so add PX`);
   const [device, agent] = [options.get('DEVICE'), options.get('AGENT')];
