@@ -188,7 +188,7 @@ class AccountTest(Case):
             clients = [logged_in(self.ann), logged_in(self.ann)]
             self.assertEqual([name_of(client) for client in reversed(clients)], ["ann", ""])
             self.ann.delete()
-            self.assertEqual((name_of(clients[1]), get_logins().devices(RecordUser("ann"), None)), ("", []))
+            self.assertEqual((name_of(clients[1]), get_logins().devices(RecordUser("ann"))), ("", []))
 
     def test_a_wrong_result_of_a_function_fails_the_login(self):
         for name, error in [("USER", TypeError), ("LIMIT", ConfigurationError)]:

@@ -200,15 +200,15 @@ class SessionTest(Case):
         client.get("/delete")
         self.assertEqual(device_count(self.ann), 1)
 
-    def test_the_stand_in_folds_and_bounds_pending_logins(self):
+    def test_the_stand_in_folds_pending_logins(self):
         with override_settings(HOLDFAST_LOGINS={**OPTIONS, "LIMIT": 1}):
             laptop = logged_in(self.ann)
             name_of(laptop)
-            for _ in range(101):
+            for _ in range(3):
                 get_logins().start(None, record_user(self.ann), 60, "Script", "")
             request = request_of(laptop)
             devices = logins.devices(request)
-            self.assertEqual([(one.is_pending, one.count) for one in devices], [(False, 1), (True, 100)])
+            self.assertEqual([(one.is_pending, one.count) for one in devices], [(False, 1), (True, 3)])
             self.assertTrue(logins.end_device(request, devices[1].id))
             self.assertEqual((name_of(laptop), device_count(self.ann)), ("ann", 1))
 

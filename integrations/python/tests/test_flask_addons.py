@@ -218,7 +218,7 @@ class SecurityTest(TestCase):
     def record_count(self):
         """Includes the records under an ID that an account no longer has."""
         with self.app.app_context():
-            return sum(len(get_logins().devices(user, None)) for user in self.first_users)
+            return sum(len(get_logins().devices(user)) for user in self.first_users)
 
     def end_all(self, name):
         with self.app.app_context():

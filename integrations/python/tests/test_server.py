@@ -7,7 +7,7 @@ from redis import Redis, exceptions
 
 from holdfast_logins import LoginsError
 from holdfast_logins._login import User
-from holdfast_logins._logins import Logins
+from holdfast_logins._logins import Core
 from holdfast_logins._server import TIMEOUT_S, connect_like
 
 URL = "redis://:token@127.0.0.1:1/2"
@@ -15,7 +15,7 @@ URL = "redis://:token@127.0.0.1:1/2"
 
 def end_all(*replies):
     with patch.object(Redis, "execute_command", side_effect=replies):
-        return Logins(URL, None, "shop:", None, None).end_all(User("42"), "application")
+        return Core(URL, None, "shop:", None, None).end_all(User("42"), "application")
 
 
 class ServerTest(TestCase):

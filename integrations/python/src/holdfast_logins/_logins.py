@@ -1,4 +1,4 @@
-"""The rules for login records that are the same in every framework."""
+"""The rules for login records, which the API in `_api` and the packages for all frameworks share."""
 
 from __future__ import annotations
 
@@ -8,19 +8,21 @@ import math
 import re
 import secrets
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from datetime import timedelta
 from itertools import islice
 
 from redis import Redis, RedisCluster
 
-from ._devices import Device, fold, list_devices, record_value
+from ._devices import Device, device_of, record_value
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError
 from ._login import Claim, Login, User, user_id
 from ._memory import MemoryRecords
-from ._records import Check, Limit, NewRecord, Records
+from ._records import Caller, Check, Limit, NewRecord, Records
 from ._server import ServerRecords, connect, connect_like
+from ._watcher import Watcher
 
 logger = logging.getLogger("holdfast_logins")
 
@@ -30,12 +32,35 @@ RECENT_S = 600
 TTL_MARGIN = 1.02
 HEADER_MAX = 256
 TRANSITION_BATCH = 500
-DEVICE_ID = re.compile(r"[dit][0-9a-f]{31}")
+# A token's secret begins with this, and no other secret contains a dot.
+TOKEN_MARK = "k."  # noqa: S105
 CONTROL_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
 def seconds(duration: float | timedelta) -> float:
     return duration.total_seconds() if isinstance(duration, timedelta) else duration
+
+
+def checked_seconds(name: str, duration: object) -> float:
+    if not (isinstance(duration, int | float | timedelta) and 1 <= seconds(duration) < math.inf):
+        raise ConfigurationError(f"Holdfast's {name} must be a timedelta or a number of seconds from 1.")
+    return seconds(duration)
+
+
+def new_claim(user: User, idle_s: float, *, is_token: bool = False) -> Claim:
+    return Claim(user, _new_secret(is_token), _ttl_ms(idle_s), is_new=True)
+
+
+def _new_secret(is_token: bool) -> str:
+    return (TOKEN_MARK if is_token else "") + secrets.token_urlsafe(24)
+
+
+def _is_token(claim: Claim) -> bool:
+    return (claim.secret or "").startswith(TOKEN_MARK)
+
+
+def _renewed(login: Login) -> Login:
+    return login.with_last(replace(login.claims[-1], secret=_new_secret(_is_token(login.claims[-1]))))
 
 
 def _ttl_ms(idle_s: float) -> int:
@@ -63,7 +88,7 @@ def _checked_limit(limit: object) -> int | None:
     return limit
 
 
-class Logins:
+class Core:
     """One application's login records. The parameters are its settings, so they are checked whatever their types."""
 
     def __init__(
@@ -75,15 +100,12 @@ class Logins:
         lifetime: object,
         user: object = None,
         addresses: object = None,
+        admits_unknown: bool = True,
     ) -> None:
         if not isinstance(prefix, str) or not prefix:
             raise ConfigurationError('Holdfast needs a PREFIX that no other application uses, such as "shop:".')
         if user is not None and not callable(user):
             raise ConfigurationError("Holdfast's USER must be a function that returns a user's lasting ID, or None.")
-        if lifetime is not None and not (
-            isinstance(lifetime, int | float | timedelta) and 1 <= seconds(lifetime) < math.inf
-        ):
-            raise ConfigurationError("Holdfast's LIFETIME must be a timedelta or a number of seconds from 1, or None.")
         if not isinstance(addresses, bool | None):
             raise ConfigurationError("Holdfast's ADDRESSES must be True or False.")
         self._has_addresses = addresses is not False
@@ -91,11 +113,11 @@ class Logins:
         self._limit = limit if callable(limit) else _checked_limit(limit)
         self._user = user
         self.has_user_function = user is not None
-        self._lifetime_ms = None if lifetime is None else math.ceil(seconds(lifetime) * 1000)
+        self._lifetime_s = None if lifetime is None else checked_seconds("LIFETIME", lifetime)
         self.is_stand_in = url == MEMORY_URL
         self._records: Records
         if self.is_stand_in:
-            self._records = MemoryRecords()
+            self._records = MemoryRecords(admits_unknown)
         elif isinstance(client, Redis):
             self._records = ServerRecords(connect_like(client))
         elif isinstance(client, RedisCluster):
@@ -106,6 +128,7 @@ class Logins:
             self._records = ServerRecords(connect(url))
         else:
             raise ConfigurationError('Holdfast needs a URL, such as "redis://:TOKEN@127.0.0.1:6379".')
+        self.watcher = Watcher(self._records, [f"{prefix}login:", f"{prefix}@"])
 
     def guard_stand_in(self, *, is_testing: bool, is_debug: bool) -> None:
         if not self.is_stand_in or is_testing:
@@ -118,6 +141,12 @@ class Logins:
     def clear_stand_in(self) -> None:
         if isinstance(self._records, MemoryRecords):
             self._records.clear()
+
+    def close(self) -> None:
+        self.watcher.close()
+        # A cluster client is the application's own.
+        if isinstance(self._records, ServerRecords) and isinstance(self._records.client, Redis):
+            self._records.client.connection_pool.disconnect()
 
     def user_of(self, account: object, framework_id: object, place: str = "") -> User:
         """Whose records those of `account`, the framework's user, are. A function's IDs are unique without a place."""
@@ -141,9 +170,14 @@ class Logins:
 
     def _keys(self, login: Login) -> list[str]:
         return [
-            self._key(one.user, "i" if index else "d", one.secret) if one.secret else self._transition_key(one.user)
+            self._key(one.user, "k" if _is_token(one) else "i" if index else "d", one.secret)
+            if one.secret
+            else self._transition_key(one.user)
             for index, one in enumerate(login.claims)
         ]
+
+    def callers(self, *logins: Login) -> list[Caller]:
+        return [Caller(key, claim.user.id) for one in logins for key, claim in zip(self._keys(one), one.claims, strict=True)]
 
     def _address(self, reported: str | None) -> str:
         return _clean(reported) if self._has_addresses else ""
@@ -245,20 +279,33 @@ class Logins:
             return self.extend(repeated, idle_s)
         # Without the new user's credentials, a change of the user is an impersonation.
         earlier = self.extend(admitted, idle_s).claims if admitted else ()
-        claim = Claim(user, secrets.token_urlsafe(24), _ttl_ms(idle_s), 0 if earlier else time.time(), is_new=True)
-        login = Login((*earlier, claim))
-        agent = _clean(agent)
-        address = self._address(address)
-        value = record_value(agent, address)
-        record = NewRecord(
-            self._keys(login)[-1], user.id, value, claim.ttl_ms, self._lifetime_ms, agent=agent, address=address
-        )
-        if not earlier and is_machine:
+        login = Login((*earlier, new_claim(user, idle_s)))
+        self.create(login, agent, address, account=account, is_machine=is_machine)
+        return login if earlier else login.confirmed()
+
+    def create(
+        self,
+        login: Login,
+        agent: str | None,
+        address: str | None,
+        *,
+        account: object = None,
+        is_machine: bool = False,
+        name: str = "",
+        lifetime_s: float | None = None,
+        callers: Sequence[Login] = (),
+    ) -> None:
+        """Creates the record of the login's last claim, unless one of the `callers` has ended."""
+        claim, agent, address = login.claims[-1], _clean(agent), self._address(address)
+        lifetime_ms = math.ceil((lifetime_s or self._lifetime_s or 0) * 1000)
+        record = NewRecord(self._keys(login)[-1], claim.user.id, record_value(agent, address), claim.ttl_ms, lifetime_ms)
+        record = record._replace(agent=agent, address=address, name=name, callers=self.callers(*callers))
+        is_device = not (login.is_impersonation or _is_token(claim))
+        if is_device and is_machine:
             record = record._replace(state="machine")
-        elif not earlier:
-            record = record._replace(state="pending", limit=self._limit_of(account, user))
+        elif is_device:
+            record = record._replace(state="pending", limit=self._limit_of(account, claim.user))
         self._records.create([record])
-        return login
 
     def end(self, login: Login, reason: str = "logout") -> Login | None:
         """
@@ -278,10 +325,8 @@ class Logins:
         if keys := [key for key, claim in zip(self._keys(login), login.claims, strict=True) if claim.secret]:
             self._records.delete_all(keys, reason)
 
-    def devices(self, user: User, current: Login | None) -> list[Device]:
-        current_key = self._keys(current)[-1] if current else None
-        prefix = self._prefix_of(user)
-        return list_devices(self._records.rows(user.id, prefix), prefix, current_key)
+    def devices(self, user: User, *callers: Login) -> list[Device]:
+        return list(map(device_of, self._records.devices(user.id, self._prefix_of(user), self.callers(*callers))))
 
     def is_current(self, login: Login, device_id: str) -> bool:
         return self._prefix_of(login.user) + device_id == self._keys(login)[-1]
@@ -290,33 +335,34 @@ class Logins:
         if time.time() - login.claims[-1].authenticated_at > RECENT_S:
             raise ReauthenticationRequiredError("Confirm the user's password before ending devices.")
 
-    def end_device(self, login: Login, device_id: str) -> bool:
+    def end_device(self, user: User, device_id: str, *callers: Login, reason: str = "other-device") -> bool:
         """Ends every record that the device stands for in the list."""
-        if not DEVICE_ID.fullmatch(device_id):
-            return False
-        if not self.check(login):
-            raise NotLoggedInError("This login has ended.")
-        prefix = self._prefix_of(login.user)
-        key, transition = prefix + device_id, self._transition_key(login.user)
-        had_transition = self._records.delete(transition, "other-device")
-        if key == transition:
-            return had_transition
-        for group in fold(self._records.rows(login.user.id, prefix), self._keys(login)[-1]):
-            if key in (keys := [row.key for row in group]):
-                self._records.delete_all(keys, "other-device")
-                return True
-        return False
+        with self._refusing(*callers):
+            return self._records.end_device(user.id, device_id, self._prefix_of(user), self.callers(*callers), reason) > 0
+
+    def end_others(self, login: Login, reason: str) -> tuple[Login, int]:
+        """Also ends every copy of this device's secret. Returns the login with a new one, and the number of others."""
+        renewed, prefix = _renewed(login), self._prefix_of(login.user)
+        with self._refusing(login):
+            count = self._records.end_others(login.user.id, prefix, self.callers(login), self._keys(renewed)[-1], reason)
+        return renewed, count
+
+    @contextmanager
+    def _refusing(self, *callers: Login) -> Iterator[None]:
+        try:
+            yield
+        except NotLoggedInError:
+            # The check ends the impersonations that relied on the missing record.
+            for login in (one for one in callers if one.is_impersonation):
+                self.check(login)
+            raise
 
     def renew(self, login: Login) -> Login:
         """Moves the record to a new secret, which ends every copy of this device's cookies."""
-        renewed = login.with_last(replace(login.claims[-1], secret=secrets.token_urlsafe(24)))
-        is_allowed = not login.is_impersonation or self.check(login)
-        if not (is_allowed and self._records.rename(self._keys(login)[-1], self._keys(renewed)[-1], login.user.id)):
+        renewed = _renewed(login)
+        if not self._records.rename(self._keys(login)[-1], self._keys(renewed)[-1], login.user.id):
             raise NotLoggedInError("This login has ended.")
         return renewed
-
-    def end_others(self, renewed: Login, reason: str) -> int:
-        return self.end_all(renewed.user, reason, renewed)
 
     def end_all(self, user: User, reason: str, sparing: Login | None = None) -> int:
         spared = sparing and sparing.up_to(user)

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+import json
 import math
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from ipaddress import ip_address
+from itertools import filterfalse
 from threading import RLock
+from typing import Any
 
-from ._records import Check, Limit, NewRecord, Row, State
+from ._errors import NotLoggedInError
+from ._records import Caller, Check, Limit, NewRecord, State
 
-# A user's pending logins and machines together.
-UNCOUNTED_MAX = 100
 ADDRESSES_MAX = 3
 ID_LENGTH = 32
 ADDRESS_INTERVAL_MS = 60_000
@@ -44,7 +46,7 @@ class _Record:
     ends_ms: float = math.inf
     state: State = ""
     limit: Limit | None = None
-    agent: str = ""
+    name: str = ""
     addresses: tuple[str, ...] = ()
     address_added_ms: float = 0
 
@@ -55,9 +57,9 @@ class _Record:
 
 
 class MemoryRecords:
-    """Admits every login that it has not ended itself, so that test helpers work and a restart logs nobody out."""
-
-    def __init__(self) -> None:
+    def __init__(self, admits_unknown: bool) -> None:
+        """`admits_unknown` admits every login that it has not ended itself, as a framework's test helpers need."""
+        self._admits_unknown = admits_unknown
         self._records: dict[str, _Record] = {}
         self._ended: set[str] = set()
         self._markers: set[str] = set()
@@ -69,30 +71,25 @@ class MemoryRecords:
             self._ended.clear()
             self._markers.clear()
 
+    def _exists(self, key: str) -> bool:
+        if (record := self._records.get(key)) and not _is_transition(key):
+            return record.ends_ms > _now_ms()
+        return self._admits_unknown and (key not in self._ended or _is_transition(key))
+
     def _keys(self, user: str, prefix: str) -> list[str]:
-        return [
-            key
-            for key, record in self._records.items()
-            if record.user == user and key.startswith(prefix) and record.ends_ms > _now_ms()
-        ]
+        keys = [key for key, record in self._records.items() if record.user == user and key.startswith(prefix)]
+        return sorted(filter(self._exists, keys), key=lambda key: self._records[key].created_ms)
 
     def _admit(self, key: str, user: str) -> bool:
-        if _is_transition(key):
-            return True
-        if key in self._ended:
-            return False
+        if not self._exists(key) or _is_transition(key):
+            return self._exists(key)
         record = self._records.setdefault(key, _Record(user, "{}", _now_ms(), _now_ms()))
         record.accessed_ms = _now_ms()
-        return record.user == user and record.ends_ms > _now_ms()
+        return record.user == user
 
-    def _evict(self, keys: list[str], keep: int, goes_first: Callable[[_Record], bool]) -> None:
-        """Among equals, the least recently used record goes first."""
-        keys.sort(key=lambda key: (not goes_first(self._records[key]), self._records[key].accessed_ms))
-        self.delete_all(keys[: max(len(keys) - keep, 0)])
-
-    def _make_room(self, new: NewRecord) -> None:
-        uncounted = [key for key in self._keys(new.user, new.key[:-ID_LENGTH]) if self._records[key].state]
-        self._evict(uncounted, UNCOUNTED_MAX - 1, lambda record: record.agent == new.agent)
+    def _require(self, callers: Sequence[Caller]) -> None:
+        if not all(self._admit(*caller) for caller in callers):
+            raise NotLoggedInError("This login has ended.")
 
     def _promote(self, key: str) -> None:
         """Makes a pending login a device. The limit counts the devices and the older pending logins."""
@@ -103,18 +100,18 @@ class MemoryRecords:
         if record.limit:
             keys = self._keys(record.user, record.limit.prefix)
             older = [one for one in keys[: keys.index(key)] if self._records[one].state == "pending"]
-            devices = [one for one in keys if one != key and not self._records[one].state]
-            self._evict([*older, *devices], record.limit.devices - 1, lambda one: one.state == "pending")
+            devices = [one for one in keys if not self._records[one].state]
+            devices.sort(key=lambda one: (one == key, self._records[one].accessed_ms))
+            self.delete_all([*older, *devices][: -record.limit.devices])
 
     def create(self, records: Sequence[NewRecord]) -> None:
         with self._lock:
             for new in records:
-                if new.state:
-                    self._make_room(new)
+                self._require(new.callers)
                 now = _now_ms()
                 ends_ms = now + (new.lifetime_ms or math.inf)
                 self._records[new.key] = _Record(
-                    new.user, new.value, now, now, ends_ms, new.state, new.limit, new.agent, _addresses(new.address)
+                    new.user, new.value, now, now, ends_ms, new.state, new.limit, new.name, _addresses(new.address)
                 )
 
     def _check(self, check: Check) -> bool:
@@ -132,8 +129,7 @@ class MemoryRecords:
 
     def exist(self, keys: Sequence[str]) -> bool:
         with self._lock:
-            is_ended = any(key in self._ended and not _is_transition(key) for key in keys)
-            return not is_ended and all(self._records[key].ends_ms > _now_ms() for key in keys if key in self._records)
+            return all(map(self._exists, keys))
 
     def rename(self, key: str, new_key: str, user: str) -> bool:
         with self._lock:
@@ -145,8 +141,8 @@ class MemoryRecords:
 
     def delete(self, key: str, reason: str = "") -> bool:
         with self._lock:
+            existed = self._exists(key)
             self._records.pop(key, None)
-            existed = key not in self._ended or _is_transition(key)
             self._ended.add(key)
             return existed
 
@@ -158,14 +154,35 @@ class MemoryRecords:
         with self._lock:
             return sum(self.delete(key) for key in self._keys(user, prefix) if key != except_key)
 
-    def rows(self, user: str, prefix: str) -> list[Row]:
+    def _rows(self, user: str, prefix: str, callers: Sequence[Caller]) -> list[list[str]]:
+        rows: dict[object, list[str]] = {}
+        for key in filterfalse(_is_transition, self._keys(user, prefix)):
+            record = self._records[key]
+            name = (record.state, record.value) if record.state and (key, user) not in callers else key
+            rows[name] = [*rows.pop(name, ()), key]
+        return list(rows.values())
+
+    def devices(self, user: str, prefix: str, callers: Sequence[Caller]) -> list[list[Any]]:
+        def reply(keys: list[str]) -> list[Any]:
+            key, one = keys[-1], self._records[keys[-1]]
+            agent, address = (json.loads(one.value).get(name, "") for name in ("agent", "address"))
+            head = [key[-ID_LENGTH:], "", one.state, (key, user) in callers, len(keys)]
+            return [*head, one.created_ms, one.accessed_ms, one.name, agent, address, one.addresses]
+
         with self._lock:
-            records = {key: self._records[key] for key in self._keys(user, prefix)}
-        rows = [
-            Row(key, int(one.created_ms), int(one.accessed_ms), one.value, "", one.state, one.addresses)
-            for key, one in records.items()
-        ]
-        return sorted(rows, key=lambda row: row.created_ms)
+            return list(map(reply, self._rows(user, prefix, callers)))
+
+    def end_device(self, user: str, device_id: str, prefix: str, callers: Sequence[Caller], reason: str) -> int:
+        with self._lock:
+            self._require(callers)
+            rows = self._rows(user, prefix, callers)
+            return sum(self.delete(key) for keys in rows if f"{prefix}{device_id}" in keys for key in keys)
+
+    def end_others(self, user: str, prefix: str, callers: Sequence[Caller], new_key: str, reason: str) -> int:
+        with self._lock:
+            self._require(callers)
+            self.rename(callers[-1].key, new_key, user)
+            return self.delete_user(user, prefix, reason, new_key)
 
     def has_marker(self, key: str) -> bool:
         return key in self._markers

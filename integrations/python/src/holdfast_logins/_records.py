@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal, NamedTuple, Protocol
+from typing import Any, Literal, NamedTuple, Protocol
 
 State = Literal["pending", "machine", ""]
-"""It is empty for a device, an impersonation and a transition record."""
+"""It is empty for a device, an impersonation, a token and a transition record."""
 
 
 class Check(NamedTuple):
@@ -16,6 +16,13 @@ class Check(NamedTuple):
     """None keeps the record's TTL, and counts as the return of a pending login."""
     keeps_expiry: bool = False
     address: str = ""
+
+
+class Caller(NamedTuple):
+    """A record of the calling request. If a write finds one gone, it raises NotLoggedInError and changes nothing."""
+
+    key: str
+    user: str
 
 
 class Limit(NamedTuple):
@@ -33,17 +40,8 @@ class NewRecord(NamedTuple):
     agent: str = ""
     state: State = ""
     address: str = ""
-
-
-class Row(NamedTuple):
-    key: str
-    created_ms: int
-    accessed_ms: int
-    value: str
-    label: str
-    state: str
-    addresses: tuple[str, ...]
-    """The newest first."""
+    name: str = ""
+    callers: Sequence[Caller] = ()
 
 
 class Records(Protocol):
@@ -63,7 +61,12 @@ class Records(Protocol):
 
     def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int: ...
 
-    def rows(self, user: str, prefix: str) -> list[Row]: ...
+    def devices(self, user: str, prefix: str, callers: Sequence[Caller]) -> list[list[Any]]: ...
+
+    def end_device(self, user: str, device_id: str, prefix: str, callers: Sequence[Caller], reason: str) -> int: ...
+
+    def end_others(self, user: str, prefix: str, callers: Sequence[Caller], new_key: str, reason: str) -> int:
+        """The last caller moves to `new_key`."""
 
     def has_marker(self, key: str) -> bool: ...
 

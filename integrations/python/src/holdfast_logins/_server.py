@@ -12,8 +12,8 @@ from redis import ConnectionPool, Redis, RedisCluster, exceptions
 from redis.backoff import ExponentialBackoff
 from redis.retry import Retry
 
-from ._errors import ConfigurationError, ServerError
-from ._records import Check, NewRecord, Row
+from ._errors import ConfigurationError, NotLoggedInError, ServerError
+from ._records import Caller, Check, NewRecord
 
 # Longer than a proxy waits for a leader, so that a failover is a delay and no error.
 TIMEOUT_S = 10
@@ -34,10 +34,10 @@ def _connection_options() -> dict[str, Any]:
     }
 
 
-def connect_like(client: Redis) -> Redis:
+def connect_like(client: Redis, **changes: Any) -> Redis:
     """Has the address and credentials of the application's client, but the package's own timeout and retries."""
     pool = client.connection_pool
-    options = pool.connection_kwargs | _connection_options()
+    options = pool.connection_kwargs | _connection_options() | changes
     # redis-py restores these after a server's maintenance, and derives them again if they are missing.
     options = {name: value for name, value in options.items() if not name.startswith("orig_")}
     return Redis(connection_pool=ConnectionPool(connection_class=pool.connection_class, **options))
@@ -56,11 +56,13 @@ def connect(url: str) -> Redis:
 
 
 @contextmanager
-def _explained() -> Iterator[None]:
+def explained() -> Iterator[None]:
     try:
         yield
     except (exceptions.RedisError, exceptions.RedisClusterException) as error:
         text = str(error)
+        if text.startswith("NOLOGIN"):
+            raise NotLoggedInError("This login has ended.") from None
         if isinstance(error, exceptions.AuthenticationError) or text.startswith(("WRONGPASS", "NOAUTH")):
             raise ConfigurationError(
                 "Holdfast refused the token. Create one with `holdfast token create NAME --role app`, "
@@ -74,8 +76,8 @@ def _explained() -> Iterator[None]:
         if re.search("unknown command|command doesn't exist|syntax error", text, re.IGNORECASE):
             # The server's message quotes the command's arguments.
             raise ConfigurationError(
-                "The server does not know this package's commands, such as SESSION.CREATE. "
-                "Point the URL at Holdfast, and upgrade its nodes and proxies to 0.11.0 or later."
+                "The server does not know this package's commands, such as SESSION.DEVICES. Point the URL at "
+                "Holdfast, and upgrade its nodes and proxies to 0.12.0 or later before you upgrade this package."
             ) from None
         if NO_FREE_CONNECTION.search(text):
             raise ServerError(
@@ -89,8 +91,19 @@ def _explained() -> Iterator[None]:
         raise ServerError(f"Holdfast failed a command on a login record: {text}") from error
 
 
-def _text(reply: bytes | str | None) -> str:
-    return reply.decode(errors="replace") if isinstance(reply, bytes) else reply or ""
+def decoded(reply: Any) -> Any:
+    if isinstance(reply, list):
+        return list(map(decoded, reply))
+    return reply.decode(errors="replace") if isinstance(reply, bytes) else reply
+
+
+def _word(text: object) -> str:
+    """A reason, a name or a device's ID that is no valid text must not fail its command."""
+    return str(text).encode(errors="replace").decode()
+
+
+def _caller_words(callers: Sequence[Caller]) -> Words:
+    return tuple(word for caller in callers for word in ("CALLER", *caller))
 
 
 def _address_words(address: str) -> Words:
@@ -108,20 +121,17 @@ def _create_command(record: NewRecord) -> Words:
         command += ("LIFETIME", record.lifetime_ms)
     if record.limit:
         command += ("LIMIT", record.limit.devices, "PREFIX", record.limit.prefix)
-    if record.agent:
+    if record.name:
+        command += ("DEVICE", _word(record.name))
+    elif record.agent:
         command += ("AGENT", record.agent)
-    return (*command, *_address_words(record.address), *filter(None, [record.state.upper()]))
-
-
-def _row(reply: list[Any]) -> Row:
-    key, created_ms, accessed_ms, value, label, state, addresses = reply
-    texts = _text(value), _text(label), _text(state)
-    return Row(_text(key), int(created_ms), int(accessed_ms), *texts, tuple(map(_text, addresses)))
+    command += (*_address_words(record.address), *filter(None, [record.state.upper()]))
+    return command + _caller_words(record.callers)
 
 
 class ServerRecords:
     def __init__(self, client: Redis | RedisCluster) -> None:
-        self._client: Any = client
+        self.client: Any = client
         # Any node serves any key, but a cluster client refuses a command without a key, or with keys in two slots.
         self._routing = {"target_nodes": RedisCluster.RANDOM} if isinstance(client, RedisCluster) else {}
 
@@ -131,7 +141,7 @@ class ServerRecords:
     def _send_all(self, commands: Sequence[Words]) -> list[Any]:
         """Waits for a free connection, because redis-py's pool fails at once while a pause keeps all of them busy."""
         deadline = time.monotonic() + TIMEOUT_S
-        with _explained():
+        with explained():
             while True:
                 try:
                     return self._execute(commands)
@@ -143,8 +153,8 @@ class ServerRecords:
     def _execute(self, commands: Sequence[Words]) -> list[Any]:
         """Takes one round trip."""
         if len(commands) == 1:
-            return [self._client.execute_command(*commands[0], **self._routing)]
-        with self._client.pipeline(transaction=False) as pipeline:
+            return [self.client.execute_command(*commands[0], **self._routing)]
+        with self.client.pipeline(transaction=False) as pipeline:
             for command in commands:
                 pipeline.execute_command(*command, **self._routing)
             # redis-py would add the command's arguments to the message of an error that it raises.
@@ -167,20 +177,25 @@ class ServerRecords:
         return bool(self._send("SESSION.RENAME", key, new_key, user))
 
     def delete(self, key: str, reason: str) -> bool:
-        return bool(self._send("SESSION.END", key, "REASON", reason))
+        return bool(self._send("SESSION.END", key, "REASON", _word(reason)))
 
     def delete_all(self, keys: Sequence[str], reason: str) -> None:
-        self._send_all([("SESSION.END", key, "REASON", reason) for key in keys])
+        self._send_all([("SESSION.END", key, "REASON", _word(reason)) for key in keys])
 
     def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int:
         words = ("SESSION.DELUSER", user, "PREFIX", prefix, *(("EXCEPT", except_key) if except_key else ()))
-        # A reason that is no valid text must not fail the ending.
-        text = str(reason).encode(errors="replace").decode()
-        return int(self._send(*words, "REASON", text))
+        return int(self._send(*words, "REASON", _word(reason)))
 
-    def rows(self, user: str, prefix: str) -> list[Row]:
-        rows = self._send("SESSION.LIST", user, "PREFIX", prefix, "WITHVALUES", "WITHSTATE", "WITHADDRESSES")
-        return [_row(row) for row in rows]
+    def devices(self, user: str, prefix: str, callers: Sequence[Caller]) -> list[list[Any]]:
+        return list(decoded(self._send("SESSION.DEVICES", user, "PREFIX", prefix, *_caller_words(callers))))
+
+    def end_device(self, user: str, device_id: str, prefix: str, callers: Sequence[Caller], reason: str) -> int:
+        words = ("SESSION.ENDDEVICE", user, _word(device_id), "PREFIX", prefix, *_caller_words(callers))
+        return int(self._send(*words, "REASON", _word(reason)))
+
+    def end_others(self, user: str, prefix: str, callers: Sequence[Caller], new_key: str, reason: str) -> int:
+        words = ("SESSION.ENDOTHERS", user, "PREFIX", prefix, *_caller_words(callers))
+        return int(self._send(*words, "RENAME", callers[-1].key, new_key, "REASON", _word(reason)))
 
     def has_marker(self, key: str) -> bool:
         return self.exist([key])

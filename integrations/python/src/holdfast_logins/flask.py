@@ -23,7 +23,7 @@ from ._flask import requests, security
 from ._flask.state import drop_login, refusing, request_state
 from ._flask.user_list import read_users
 from ._flask.users import EXTENSION, get_logins, in_any_request, login_manager
-from ._logins import Logins
+from ._logins import Core
 
 __all__ = ["HoldfastLogins"]
 
@@ -65,14 +65,14 @@ class HoldfastLogins:
 
     def devices_of(self, user: Any) -> list[Device]:
         """Lists the devices of any user, given as an object or by its `get_id()`. It needs no request."""
-        return get_logins().devices(requests.user_for(user), None)
+        return get_logins().devices(requests.user_for(user))
 
     def end_device(self, device_id: str) -> bool:
         """Logs out one of the current user's devices. Returns False if the user has none with this ID."""
         login, logins = requests.current_login(), get_logins()
         logins.require_recent(login)
         with refusing():
-            is_ended = logins.end_device(login, device_id)
+            is_ended = logins.end_device(login.user, device_id, login)
         if is_ended and logins.is_current(login, device_id):
             drop_login()
         return is_ended
@@ -88,9 +88,9 @@ class HoldfastLogins:
         return get_logins().end_all(requests.user_for(user), reason)
 
 
-def _configure(app: Flask) -> Logins:
+def _configure(app: Flask) -> Core:
     try:
-        return Logins(*(app.config.get(f"HOLDFAST_{name}") for name in SETTINGS))
+        return Core(*(app.config.get(f"HOLDFAST_{name}") for name in SETTINGS))
     except ConfigurationError as error:
         raise ConfigurationError(f"{error} In app.config, the names of its settings begin with HOLDFAST_.") from None
 
@@ -100,10 +100,10 @@ class _LazyLogins:
 
     def __init__(self, app: Flask) -> None:
         self._app = app
-        self._logins: Logins | None = None
+        self._logins: Core | None = None
         self._lock = RLock()
 
-    def __call__(self) -> Logins:
+    def __call__(self) -> Core:
         with self._lock:
             if self._logins is None:
                 login_manager()

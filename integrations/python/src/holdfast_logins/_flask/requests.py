@@ -349,8 +349,8 @@ def user_for(user: Any) -> User:
 def end_other_logins(login: Login, reason: str) -> int:
     """Ends the user's other devices, and the copies of this one's cookies."""
     with refusing():
-        renewed = get_logins().renew(login)
+        renewed, count = get_logins().end_others(login, reason)
     state = request_state()
     state.has_new_secret = state.is_checked = True
     store(renewed)
-    return get_logins().end_others(renewed, reason)
+    return count

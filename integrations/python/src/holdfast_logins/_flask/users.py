@@ -12,7 +12,7 @@ from flask_login import LoginManager
 
 from .._errors import ConfigurationError, LoginsError
 from .._login import User, user_id
-from .._logins import Logins
+from .._logins import Core
 from .binds import chooses_binds, database, place_of_account, place_of_any_account
 
 EXTENSION = "holdfast_logins"
@@ -20,10 +20,10 @@ EXTENSION = "holdfast_logins"
 LOADED = "holdfast_accounts"
 
 
-def get_logins() -> Logins:
+def get_logins() -> Core:
     if EXTENSION not in current_app.extensions:
         raise ConfigurationError("Call HoldfastLogins.init_app(app) first.")
-    logins: Logins = current_app.extensions[EXTENSION]()
+    logins: Core = current_app.extensions[EXTENSION]()
     return logins
 
 

@@ -11,6 +11,7 @@ from .._errors import NotLoggedInError
 from . import _signals  # noqa: F401 (It connects its receivers.)
 from ._session import checked_session, is_unchecked_test
 from ._settings import get_logins
+from ._sockets import aon_end
 from ._users import record_user
 
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ __all__ = [
     "aend_all_devices",
     "aend_device",
     "aend_other_devices",
+    "aon_end",
     "astart",
     "confirm_login",
     "devices",
@@ -66,7 +68,7 @@ def devices(request: HttpRequest) -> list[Device]:
 
 def devices_of(user: AbstractBaseUser) -> list[Device]:
     """Lists any user's devices, oldest first, as for an administrator's page."""
-    return get_logins().devices(record_user(user), None)
+    return get_logins().devices(record_user(user))
 
 
 def end_device(request: HttpRequest, device_id: str) -> bool:
@@ -75,7 +77,7 @@ def end_device(request: HttpRequest, device_id: str) -> bool:
     login = session.current_login()
     get_logins().require_recent(login)
     try:
-        existed = get_logins().end_device(login, device_id)
+        existed = get_logins().end_device(login.user, device_id, login)
     except NotLoggedInError:
         session.refuse(request)
         raise

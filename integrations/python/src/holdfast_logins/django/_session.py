@@ -373,8 +373,9 @@ class CheckedSession(SessionBase):
             raise
 
     def end_other_logins(self, reason: str) -> int:
-        self.store_login(get_logins().renew(self._require_login()))
-        return get_logins().end_others(self._require_login(), reason)
+        renewed, count = get_logins().end_others(self._require_login(), reason)
+        self.store_login(renewed)
+        return count
 
     def refuse(self, request: HttpRequest) -> None:
         _forget_user(request)

@@ -13,7 +13,7 @@ from django.core.signals import setting_changed
 from django.dispatch import receiver
 
 from .._errors import ConfigurationError
-from .._logins import MEMORY_URL, Logins
+from .._logins import MEMORY_URL, Core
 
 SETTING = "HOLDFAST_LOGINS"
 OWN_ENGINE = "holdfast_logins.django.sessions"
@@ -74,8 +74,8 @@ def _clear_stand_in_after_each_test() -> None:
 
 
 @cache
-def get_logins() -> Logins:
-    logins = Logins(*map(_options().get, RECORD_OPTIONS))
+def get_logins() -> Core:
+    logins = Core(*map(_options().get, RECORD_OPTIONS))
     logins.guard_stand_in(is_testing=_is_testing(), is_debug=settings.DEBUG)
     if is_test_with_stand_in():
         _clear_stand_in_after_each_test()
