@@ -4,7 +4,9 @@ import assert from 'node:assert/strict';
 import { blockNames, frameworkPages, readFromClone, recipe } from '../src/applications/recipes.ts';
 import { routesOf, type Stack, stacks } from '../src/applications/stacks.ts';
 import { aspNetBlocks } from '../src/aspnet-core/application.ts';
+import { channelsBlocks } from '../src/logins/frameworks/django-channels.ts';
 import { frameworks as packages } from '../src/logins/frameworks/index.ts';
+import { fastApiBlocks } from '../src/logins/frameworks/python-api.ts';
 import { railsBlocks } from '../src/logins/frameworks/rails.ts';
 import { blocksOf } from '../src/logouts/framework.ts';
 import { frameworks } from '../src/logouts/frameworks.ts';
@@ -27,7 +29,7 @@ describe('the recipes', () => {
     const used = Object.values<Stack>(stacks).flatMap(({ blocks }) => blocks);
     used.push(...Object.values(frameworks).flatMap(blocksOf));
     used.push(...aspNetBlocks, ...oauth2ProxyBlocks);
-    used.push(...railsBlocks);
+    used.push(...railsBlocks, ...channelsBlocks, ...fastApiBlocks);
     used.push(...Object.values(packages).flatMap(({ files }) => Object.values(files).flat()));
     // Laravel writes this block to a further file.
     used.push('laravel-database');

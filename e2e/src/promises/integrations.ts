@@ -29,6 +29,7 @@ const declarations: readonly Declaration[] = [
   ['python package', 'python/pyproject.toml', /^name = "(.+)"/gm],
   ['python export', `${PYTHON}/__init__.py`, ...pythonExports],
   ['python device', `${PYTHON}/_devices.py`, ...pythonMembers('Device')],
+  ['python call', `${PYTHON}/_api.py`, ...pythonMembers('Logins')],
   ['django call', `${PYTHON}/django/__init__.py`, ...pythonExports],
   ['django setting', `${PYTHON}/django/_settings.py`, /"([A-Z_]+|holdfast_logins\.[\w.]+)"/g],
   ['django holdfast_transition', `${PYTHON}/django/management/commands/holdfast_transition.py`, /"(--[\w-]+)"/g],

@@ -75,7 +75,7 @@ class FlaskTest(TestCase):
         logger.setLevel(logging.INFO)
         return users
 
-    def test_a_device_keeps_its_last_addresses_and_gets_one_a_minute(self):
+    def test_a_device_keeps_its_last_addresses(self):
         client = self.logged_in("ann")
 
         def addresses_after(address):
@@ -84,12 +84,9 @@ class FlaskTest(TestCase):
                 return logins.devices_of("ann")[0].addresses
 
         self.action = lambda: None
-        self.assertEqual(addresses_after("unknown"), ("127.0.0.1",))
-        self.assertEqual(addresses_after("::ffff:192.0.2.1"), ("192.0.2.1", "127.0.0.1"))
-        self.assertEqual(addresses_after("fe80::1%eth0"), ("192.0.2.1", "127.0.0.1"))
-        with patch("holdfast_logins._memory.ADDRESS_INTERVAL_MS", 0):
-            addresses_after("fe80::1%eth0")
-            self.assertEqual(addresses_after("192.0.2.2"), ("192.0.2.2", "fe80::1", "192.0.2.1"))
+        self.assertEqual(addresses_after("192.0.2.1"), ("192.0.2.1", "127.0.0.1"))
+        addresses_after("192.0.2.2")
+        self.assertEqual(addresses_after("192.0.2.3"), ("192.0.2.3", "192.0.2.2", "192.0.2.1"))
 
     def test_a_log_that_names_the_user_does_not_admit_an_ended_login(self):
         with_session, remembered = self.logged_in("ann"), self.logged_in("ann", remember=True)

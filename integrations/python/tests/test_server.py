@@ -25,7 +25,8 @@ class ServerTest(TestCase):
             (exceptions.TimeoutError("Timeout reading from socket"), "cannot be reached"),
             (exceptions.ConnectionError("Too many connections"), "No connection to Holdfast is free"),
             (exceptions.BusyLoadingError("loading"), "failed a command"),
-            (exceptions.ResponseError("syntax error"), "upgrade"),
+            (exceptions.ResponseError("syntax error"), "upgrade its nodes and proxies"),
+            (exceptions.ResponseError("unknown command 'SESSION.DEVICES'"), "upgrade its nodes and proxies"),
         ]:
             with self.subTest(error), patch("holdfast_logins._server.TIMEOUT_S", -1):
                 self.assertRaisesRegex(LoginsError, message, end_all, error)

@@ -5,9 +5,11 @@ import type { Removal } from '../framework.ts';
 import { allauthCases } from './django-allauth.ts';
 import { asgiCases } from './django-asgi.ts';
 import { djangoCases } from './django-cases.ts';
+import { channelsCases } from './django-channels.ts';
 import { firstScreen } from './django-first-screen.ts';
 import { tenantCases } from './django-tenants.ts';
 import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
+import { apiCases } from './python-api.ts';
 
 const inFile =
   (file: string) =>
@@ -52,7 +54,7 @@ function variant(engine: string, env: Record<string, string> = {}): Variant {
 export const djangoVariants: Readonly<Record<string, Variant>> = {
   'Django with the cache': {
     ...variant('cache'),
-    ownCases: { ...djangoCases, ...tenantCases, 'first-screen': { run: firstScreen } },
+    ownCases: { ...djangoCases, ...tenantCases, ...channelsCases, ...apiCases, 'first-screen': { run: firstScreen } },
     isInCi: true,
     keptByFramework: { 'rule-17': 'a login is recorded inside login(), before its view returns a response' },
     installations: ['file', 'git'],

@@ -368,7 +368,19 @@ elif is_asgi:
     # A command that would block the event loop fails its request. Without the package, Django's `cached_db` sends one.
     if package:
         AbstractConnection.send_packed_command = async_unsafe(AbstractConnection.send_packed_command)
-    uvicorn.run(get_asgi_application(), port=int(env("PORT")), forwarded_allow_ips="127.0.0.1", lifespan="off", access_log=False, timeout_keep_alive=600)
+    application = get_asgi_application()
+    if os.path.exists("sockets.py"):
+        from channels.generic.websocket import AsyncWebsocketConsumer
+
+        class Echo(AsyncWebsocketConsumer):
+            async def receive(self, text_data):
+                print("received", text_data, flush=True)
+                await self.send(self.scope["user"].username)
+
+        names = {"django_asgi_app": application, "websocket_urlpatterns": [path("socket", Echo.as_asgi())]}
+        exec(Path("sockets.py").read_text(), names)
+        application = names["application"]
+    uvicorn.run(application, port=int(env("PORT")), forwarded_allow_ips="127.0.0.1", lifespan="off", access_log=False, timeout_keep_alive=600)
 else:
     from django.core.servers.basehttp import WSGIRequestHandler, WSGIServer, run
     from django.core.wsgi import get_wsgi_application

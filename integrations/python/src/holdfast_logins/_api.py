@@ -147,7 +147,7 @@ class Logins:
 
     def close(self) -> None:
         """Stops all watches, and closes the connections."""
-        self._core.close()
+        self._core.watcher.close()
 
 
 def _taking_options_of(create: Callable[P, Logins]) -> Callable[Concatenate[AsyncLogins, P], None]:

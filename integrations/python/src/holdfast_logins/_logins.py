@@ -20,7 +20,7 @@ from ._devices import Device, device_of, record_value
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError
 from ._login import Claim, Login, User, user_id
 from ._memory import MemoryRecords
-from ._records import Caller, Check, Limit, NewRecord, Records
+from ._records import Caller, Check, Limit, NewRecord
 from ._server import ServerRecords, connect, connect_like
 from ._watcher import Watcher
 
@@ -115,7 +115,7 @@ class Core:
         self.has_user_function = user is not None
         self._lifetime_s = None if lifetime is None else checked_seconds("LIFETIME", lifetime)
         self.is_stand_in = url == MEMORY_URL
-        self._records: Records
+        self._records: ServerRecords | MemoryRecords
         if self.is_stand_in:
             self._records = MemoryRecords(admits_unknown)
         elif isinstance(client, Redis):
@@ -141,12 +141,6 @@ class Core:
     def clear_stand_in(self) -> None:
         if isinstance(self._records, MemoryRecords):
             self._records.clear()
-
-    def close(self) -> None:
-        self.watcher.close()
-        # A cluster client is the application's own.
-        if isinstance(self._records, ServerRecords) and isinstance(self._records.client, Redis):
-            self._records.client.connection_pool.disconnect()
 
     def user_of(self, account: object, framework_id: object, place: str = "") -> User:
         """Whose records those of `account`, the framework's user, are. A function's IDs are unique without a place."""

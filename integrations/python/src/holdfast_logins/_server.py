@@ -168,6 +168,7 @@ class ServerRecords:
         self._send_all([_create_command(record) for record in records])
 
     def check(self, checks: Sequence[Check]) -> list[bool]:
+        """Whether each record exists. This counts as its use."""
         return [reply == 1 for reply in self._send_all([_check_command(check) for check in checks])]
 
     def exist(self, keys: Sequence[str]) -> bool:

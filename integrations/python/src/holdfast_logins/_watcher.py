@@ -11,7 +11,10 @@ from dataclasses import dataclass
 from inspect import isawaitable
 from threading import Lock, Thread
 
-from ._records import Caller, Records
+from redis import Redis
+
+from ._memory import MemoryRecords
+from ._records import Caller
 from ._server import ServerRecords
 from ._subscription import Subscription
 
@@ -33,7 +36,7 @@ class _Watch:
 class _Polling:
     """The stand-in reports no changes, so all its watched keys are read again and again."""
 
-    def __init__(self, records: Records) -> None:
+    def __init__(self, records: MemoryRecords) -> None:
         self._records = records
 
     def open(self, prefixes: Sequence[str]) -> None: ...
@@ -48,7 +51,7 @@ class _Polling:
 
 
 class Watcher:
-    def __init__(self, records: Records, prefixes: Sequence[str]) -> None:
+    def __init__(self, records: ServerRecords | MemoryRecords, prefixes: Sequence[str]) -> None:
         self._records = records
         self._prefixes = prefixes
         self._watches: dict[str, set[_Watch]] = {}
@@ -94,10 +97,13 @@ class Watcher:
         return stop
 
     def close(self) -> None:
-        """Stops all watches without calling back."""
+        """Stops all watches without calling back, and closes the package's connections."""
         with self._lock:
             self._watches.clear()
             self._unread.clear()
+        # A cluster client is the application's own.
+        if isinstance(self._records, ServerRecords) and isinstance(self._records.client, Redis):
+            self._records.client.connection_pool.disconnect()
 
     def _remove(self, watch: _Watch) -> bool:
         with self._lock:
