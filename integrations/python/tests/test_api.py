@@ -47,6 +47,7 @@ class LoginsTest(TestCase):
         for secret in [None, "", 7, "x" * 32, f"k.{login.secret}", "\ud800" * 32]:
             self.assertIs(self.logins.check(42, secret), False)
         self.assertEqual(self.exist(Login("bob", login.secret), Login("42", login.secret)), [False, True])
+        self.assertIs(self.logins.check(None, login.secret), False)
         self.assertNotIn(login.secret, repr(login))
         self.logins.end(42, login.secret)
         self.assertEqual(self.exist(login), [False])
@@ -64,6 +65,10 @@ class LoginsTest(TestCase):
         token = self.device(token="Deployment")
         self.assertEqual(self.logins.end_all("ann"), 3)
         self.assertEqual(self.exist(token, laptop), [False, False])
+
+    def test_an_impersonation_evicts_no_device(self):
+        devices = self.device(), self.device(), self.device(caller=self.device("admin"))
+        self.assertEqual(self.exist(*devices), [True, True, True])
 
     def test_ending_the_others_replaces_the_secret(self):
         for options in {}, {"token": "Backup"}:

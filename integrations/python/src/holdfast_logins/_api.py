@@ -24,9 +24,10 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 DEFAULT_TTL = timedelta(days=30)
-SECRET = re.compile(rf"({re.escape(TOKEN_MARK)})?[A-Za-z0-9_-]{{22,128}}")
-# No record has this secret. A claim without a secret would refer to its user's transition record.
-UNKNOWN = "-"
+TOKEN_TTL = timedelta(days=365)
+SECRET = re.compile(rf"({re.escape(TOKEN_MARK)})?[A-Za-z0-9_-]{{22,256}}")
+# No record matches this. A claim without a secret would refer to its user's transition record.
+UNKNOWN = Claim(User("-"), "-")
 # As many as redis-py's pool has connections.
 THREADS_MAX = 100
 
@@ -43,12 +44,12 @@ Chain = Login | Sequence[Login]
 """A login, or several that are all required, such as an administrator's and that of the user whom she impersonates."""
 
 
-def _is_secret(secret: object) -> bool:
-    return isinstance(secret, str) and SECRET.fullmatch(secret) is not None
+def _is_login(user: object, secret: object) -> bool:
+    return user not in (None, "") and isinstance(secret, str) and SECRET.fullmatch(secret) is not None
 
 
-def _claims(user: str | int, secret: str | None) -> Claims:
-    return Claims((Claim(User(user_id(user)), secret if _is_secret(secret) else UNKNOWN),))
+def _claims(user: str | int | None, secret: str | None) -> Claims:
+    return Claims((Claim(User(user_id(user)), secret) if _is_login(user, secret) else UNKNOWN,))
 
 
 def _chain(chain: Chain) -> list[Claims]:
@@ -60,6 +61,10 @@ def _chain(chain: Chain) -> list[Claims]:
 
 def _callers(caller: Chain | None) -> list[Claims]:
     return [] if caller is None else _chain(caller)
+
+
+def _expiry(ttl: object, lifetime: object) -> tuple[float, float | None]:
+    return checked_seconds("ttl", ttl), None if lifetime is None else checked_seconds("lifetime", lifetime)
 
 
 class Logins:
@@ -79,8 +84,8 @@ class Logins:
         limit: int | Callable[[str | int], int | None] | None = None,
     ) -> None:
         """A login ends when it is unchecked for `ttl`, or `lifetime` after its start. Numbers are seconds."""
-        self._ttl_s = checked_seconds("ttl", ttl)
-        self._core = Core(url, client, prefix, limit, lifetime, admits_unknown=False)
+        self._expiry = _expiry(ttl, lifetime)
+        self._core = Core(url, client, prefix, limit, None, admits_unknown=False)
         if self._core.is_stand_in:
             logger.warning("Holdfast's URL is %s, so logins exist only in this process, until it ends.", MEMORY_URL)
 
@@ -98,24 +103,34 @@ class Logins:
         """
         Records a login, or an API token with the name `token`, and returns its secret. Unless the request has presented
         the user's credentials, pass its login as `caller`, or the new record could outlive a deletion that it races.
+        By default, a token ends after a year without a check, and has no lifetime.
         """
         if token is not None and not (isinstance(token, str) and token):
             raise LoginsError('A token needs a name for the list of devices, as in token="Backup script".')
-        idle_s = self._ttl_s if ttl is None else checked_seconds("ttl", ttl)
-        lifetime_s = None if lifetime is None else checked_seconds("lifetime", lifetime)
-        claim = new_claim(User(user_id(user)), idle_s, is_token=token is not None)
+        usual = self._expiry if token is None else (TOKEN_TTL, None)
+        idle_s, lifetime_s = _expiry(usual[0] if ttl is None else ttl, usual[1] if lifetime is None else lifetime)
+        claim, callers = new_claim(User(user_id(user)), idle_s, is_token=token is not None), _callers(caller)
         self._core.create(
-            Claims((claim,)), agent, address, account=user, name=token or "", lifetime_s=lifetime_s, callers=_callers(caller)
+            Claims((claim,)),
+            agent,
+            address,
+            account=user,
+            # An impersonation must not evict its target's devices.
+            has_limit=all(one.user == claim.user for one in callers),
+            name=token or "",
+            lifetime_s=lifetime_s,
+            callers=callers,
         )
         return str(claim.secret)
 
-    def check(self, user: str | int, secret: str | None, *, address: str | None = None) -> bool:
+    def check(self, user: str | int | None, secret: str | None, *, address: str | None = None) -> bool:
         """Whether this login still exists. It counts as its use. A missing or malformed secret is False."""
-        return _is_secret(secret) and self._core.check(_claims(user, secret), keeps_expiry=False, address=address)
+        claims = _claims(user, secret)
+        return _is_login(user, secret) and self._core.check(claims, keeps_expiry=False, address=address)
 
-    def end(self, user: str | int, secret: str | None, *, reason: str = "logout") -> None:
+    def end(self, user: str | int | None, secret: str | None, *, reason: str = "logout") -> None:
         """Ends one login or token."""
-        if _is_secret(secret):
+        if _is_login(user, secret):
             end = self._core.drop if str(secret).startswith(TOKEN_MARK) else self._core.end
             end(_claims(user, secret), reason)
 
@@ -133,9 +148,10 @@ class Logins:
         return self._core.devices(User(user_id(user)), *_callers(caller))
 
     def end_device(
-        self, user: str | int, device_id: str, *, caller: Chain | None = None, reason: str = "other-device"
+        self, user: str | int, device_id: str, *, caller: Chain | None = None, reason: str | None = None
     ) -> bool:
         """Ends a device or token of the list. Returns False if the user has none with this ID."""
+        reason = reason or ("application" if caller is None else "other-device")
         return self._core.end_device(User(user_id(user)), device_id, *_callers(caller), reason=reason)
 
     def on_end(self, login: Chain, callback: Callback) -> Stop:

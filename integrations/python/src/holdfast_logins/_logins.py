@@ -285,6 +285,7 @@ class Core:
         *,
         account: object = None,
         is_machine: bool = False,
+        has_limit: bool = True,
         name: str = "",
         lifetime_s: float | None = None,
         callers: Sequence[Login] = (),
@@ -298,7 +299,7 @@ class Core:
         if is_device and is_machine:
             record = record._replace(state="machine")
         elif is_device:
-            record = record._replace(state="pending", limit=self._limit_of(account, claim.user))
+            record = record._replace(state="pending", limit=self._limit_of(account, claim.user) if has_limit else None)
         self._records.create([record])
 
     def end(self, login: Login, reason: str = "logout") -> Login | None:
