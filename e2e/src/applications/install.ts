@@ -60,7 +60,7 @@ const pypi =
   );
 /** What the package for logins is checked and tested with. */
 const pypiForLogins = `django-allauth[mfa]==65.23.4 django-stubs==6.1.4 Flask==3.1.3 Flask-WTF==1.3.0 mypy==2.5.0
-  Flask-Security==5.9.2 Flask-SocketIO==5.7.3 Flask-SQLAlchemy==3.1.1 fastapi PyJWT
+  Flask-Security==5.9.2 Flask-SocketIO==5.7.3 Flask-SQLAlchemy==3.1.1 fastapi==0.163.2 PyJWT==2.15.1
   ruff==0.17.8 uvicorn==0.58.0`.split(/\s+/);
 const scs = 'github.com/alexedwards/scs';
 const npm = [
