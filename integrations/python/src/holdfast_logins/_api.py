@@ -15,9 +15,9 @@ from redis import Redis, RedisCluster
 
 from ._devices import Device
 from ._errors import LoginsError
-from ._login import Claim, User, user_id
+from ._login import TOKEN_MARK, Claim, User, new_secret, user_id
 from ._login import Login as Claims
-from ._logins import MEMORY_URL, TOKEN_MARK, Core, checked_seconds, logger, new_claim
+from ._logins import MEMORY_URL, Core, checked_seconds, logger, ttl_ms_for
 from ._watcher import Callback, Stop
 
 P = ParamSpec("P")
@@ -109,18 +109,17 @@ class Logins:
             raise LoginsError('A token needs a name for the list of devices, as in token="Backup script".')
         usual = self._expiry if token is None else (TOKEN_TTL, None)
         idle_s, lifetime_s = _expiry(usual[0] if ttl is None else ttl, usual[1] if lifetime is None else lifetime)
-        claim, callers = new_claim(User(user_id(user)), idle_s, is_token=token is not None), _callers(caller)
-        self._core.create(
-            Claims((claim,)),
-            agent,
-            address,
-            account=user,
-            # An impersonation must not evict its target's devices.
-            has_limit=all(one.user == claim.user for one in callers),
-            name=token or "",
-            lifetime_s=lifetime_s,
-            callers=callers,
+        claim, callers = Claim(User(user_id(user)), new_secret(token is not None), ttl_ms_for(idle_s)), _callers(caller)
+        record = self._core.new_record(Claims((claim,)), agent, address)._replace(
+            lifetime_ms=round((lifetime_s or 0) * 1000), name=token or "", callers=self._core.callers(*callers)
         )
+        if token is None:
+            # An impersonation must not evict its target's devices.
+            has_limit = all(one.user == claim.user for one in callers)
+            record = record._replace(
+                state="pending", limit=self._core.limit_of(user, claim.user) if has_limit else None
+            )
+        self._core.records.create([record])
         return str(claim.secret)
 
     def check(self, user: str | int | None, secret: str | None, *, address: str | None = None) -> bool:
@@ -166,15 +165,6 @@ class Logins:
         self._core.watcher.close()
 
 
-def _taking_options_of(create: Callable[P, Logins]) -> Callable[Concatenate[AsyncLogins, P], None]:
-    def initialize(self: AsyncLogins, /, *args: P.args, **kwargs: P.kwargs) -> None:
-        self._logins = create(*args, **kwargs)
-        # With threads of its own, an outage does not hold up the other users of the event loop's executor.
-        self._threads = ThreadPoolExecutor(THREADS_MAX, "holdfast-logins")
-
-    return initialize
-
-
 def _in_thread(
     method: Callable[Concatenate[Logins, P], T],
 ) -> Callable[Concatenate[AsyncLogins, P], Coroutine[Any, Any, T]]:
@@ -189,10 +179,20 @@ def _in_thread(
 class AsyncLogins:
     """`Logins` for asyncio. It takes the same options, and each call that contacts Holdfast is a coroutine."""
 
-    _logins: Logins
-    _threads: ThreadPoolExecutor
+    def __init__(
+        self,
+        url: str | None = None,
+        *,
+        client: Redis | RedisCluster | None = None,
+        prefix: str,
+        ttl: float | timedelta = DEFAULT_TTL,
+        lifetime: float | timedelta | None = None,
+        limit: int | Callable[[str | int], int | None] | None = None,
+    ) -> None:
+        self._logins = Logins(url, client=client, prefix=prefix, ttl=ttl, lifetime=lifetime, limit=limit)
+        # With threads of its own, an outage does not hold up the other users of the event loop's executor.
+        self._threads = ThreadPoolExecutor(THREADS_MAX, "holdfast-logins")
 
-    __init__ = _taking_options_of(Logins)
     start = _in_thread(Logins.start)
     check = _in_thread(Logins.check)
     end = _in_thread(Logins.end)

@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
+import secrets
 import time
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
 SESSION_FIELD = "_holdfast_login"
+# A token's secret begins with this, and no other secret contains a dot.
+TOKEN_MARK = "k."  # noqa: S105
+
+
+def new_secret(is_token: bool = False) -> str:
+    return (TOKEN_MARK if is_token else "") + secrets.token_urlsafe(24)
 
 
 def user_id(value: object) -> str:
@@ -43,6 +50,10 @@ class Claim:
     """Whether the running request has created the record. It is not stored."""
     is_ended: bool = field(default=False, compare=False)
     """Whether the running request has logged out, and found that somebody had ended the login. It is not stored."""
+
+    @property
+    def is_token(self) -> bool:
+        return (self.secret or "").startswith(TOKEN_MARK)
 
 
 @dataclass(frozen=True)
@@ -91,6 +102,9 @@ class Login:
 
     def with_last(self, claim: Claim) -> Login:
         return Login((*self.claims[:-1], claim))
+
+    def renewed(self) -> Login:
+        return self.with_last(replace(self.claims[-1], secret=new_secret(self.claims[-1].is_token)))
 
     def confirmed(self) -> Login:
         return self.with_last(replace(self.claims[-1], authenticated_at=time.time()))

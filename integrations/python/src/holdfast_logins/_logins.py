@@ -6,9 +6,8 @@ import hashlib
 import logging
 import math
 import re
-import secrets
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import timedelta
@@ -18,7 +17,7 @@ from redis import Redis, RedisCluster
 
 from ._devices import Device, device_of, record_value
 from ._errors import ConfigurationError, LoginsError, NotLoggedInError, ReauthenticationRequiredError
-from ._login import Claim, Login, User, user_id
+from ._login import Claim, Login, User, new_secret, user_id
 from ._memory import MemoryRecords
 from ._records import Caller, Check, Limit, NewRecord
 from ._server import ServerRecords, connect, connect_like
@@ -32,8 +31,6 @@ RECENT_S = 600
 TTL_MARGIN = 1.02
 HEADER_MAX = 256
 TRANSITION_BATCH = 500
-# A token's secret begins with this, and no other secret contains a dot.
-TOKEN_MARK = "k."  # noqa: S105
 CONTROL_CHARACTERS = re.compile(r"[\x00-\x1f\x7f-\x9f]")
 
 
@@ -47,30 +44,14 @@ def checked_seconds(name: str, duration: object) -> float:
     return seconds(duration)
 
 
-def new_claim(user: User, idle_s: float, *, is_token: bool = False) -> Claim:
-    return Claim(user, _new_secret(is_token), _ttl_ms(idle_s), is_new=True)
-
-
-def _new_secret(is_token: bool) -> str:
-    return (TOKEN_MARK if is_token else "") + secrets.token_urlsafe(24)
-
-
-def _is_token(claim: Claim) -> bool:
-    return (claim.secret or "").startswith(TOKEN_MARK)
-
-
-def _renewed(login: Login) -> Login:
-    return login.with_last(replace(login.claims[-1], secret=_new_secret(_is_token(login.claims[-1]))))
-
-
-def _ttl_ms(idle_s: float) -> int:
+def ttl_ms_for(idle_s: float) -> int:
     return math.ceil(max(idle_s, 1) * 1000 * TTL_MARGIN)
 
 
 def has_ttl_for(login: Login, idle_s: float) -> bool:
     """Whether a check makes the records last for this long, and not much longer."""
     return all(
-        _ttl_ms(idle_s) <= claim.ttl_ms <= _ttl_ms(idle_s * TTL_MARGIN) for claim in login.claims if claim.secret
+        ttl_ms_for(idle_s) <= claim.ttl_ms <= ttl_ms_for(idle_s * TTL_MARGIN) for claim in login.claims if claim.secret
     )
 
 
@@ -100,6 +81,7 @@ class Core:
         lifetime: object,
         user: object = None,
         addresses: object = None,
+        *,
         admits_unknown: bool = True,
     ) -> None:
         if not isinstance(prefix, str) or not prefix:
@@ -113,22 +95,22 @@ class Core:
         self._limit = limit if callable(limit) else _checked_limit(limit)
         self._user = user
         self.has_user_function = user is not None
-        self._lifetime_s = None if lifetime is None else checked_seconds("LIFETIME", lifetime)
+        self._lifetime_ms = None if lifetime is None else math.ceil(checked_seconds("LIFETIME", lifetime) * 1000)
         self.is_stand_in = url == MEMORY_URL
-        self._records: ServerRecords | MemoryRecords
+        self.records: ServerRecords | MemoryRecords
         if self.is_stand_in:
-            self._records = MemoryRecords(admits_unknown)
+            self.records = MemoryRecords(admits_unknown)
         elif isinstance(client, Redis):
-            self._records = ServerRecords(connect_like(client))
+            self.records = ServerRecords(connect_like(client))
         elif isinstance(client, RedisCluster):
-            self._records = ServerRecords(client)
+            self.records = ServerRecords(client)
         elif client is not None:
             raise ConfigurationError("Holdfast's CLIENT must be a redis.Redis or a redis.RedisCluster.")
         elif isinstance(url, str):
-            self._records = ServerRecords(connect(url))
+            self.records = ServerRecords(connect(url))
         else:
             raise ConfigurationError('Holdfast needs a URL, such as "redis://:TOKEN@127.0.0.1:6379".')
-        self.watcher = Watcher(self._records, [f"{prefix}login:", f"{prefix}@"])
+        self.watcher = Watcher(self.records, [f"{prefix}login:", f"{prefix}@"])
 
     def guard_stand_in(self, *, is_testing: bool, is_debug: bool) -> None:
         if not self.is_stand_in or is_testing:
@@ -139,8 +121,8 @@ class Core:
         logger.warning("%s Use it only in tests and development.", problem)
 
     def clear_stand_in(self) -> None:
-        if isinstance(self._records, MemoryRecords):
-            self._records.clear()
+        if isinstance(self.records, MemoryRecords):
+            self.records.clear()
 
     def user_of(self, account: object, framework_id: object, place: str = "") -> User:
         """Whose records those of `account`, the framework's user, are. A function's IDs are unique without a place."""
@@ -152,7 +134,7 @@ class Core:
     def _prefix_of(self, user: User) -> str:
         return f"{self._prefix_at(user.place)}login:"
 
-    def _limit_of(self, account: object, user: User) -> Limit | None:
+    def limit_of(self, account: object, user: User) -> Limit | None:
         devices = _checked_limit(self._limit(account)) if callable(self._limit) else self._limit
         return Limit(devices, f"{self._prefix_of(user)}d") if devices else None
 
@@ -164,14 +146,14 @@ class Core:
 
     def _keys(self, login: Login) -> list[str]:
         return [
-            self._key(one.user, "k" if _is_token(one) else "i" if index else "d", one.secret)
+            self._key(one.user, "k" if one.is_token else "i" if index else "d", one.secret)
             if one.secret
             else self._transition_key(one.user)
             for index, one in enumerate(login.claims)
         ]
 
     def callers(self, *logins: Login) -> list[Caller]:
-        return [Caller(key, claim.user.id) for one in logins for key, claim in zip(self._keys(one), one.claims, strict=True)]
+        return [Caller(key, one.claims[at].user.id) for one in logins for at, key in enumerate(self._keys(one))]
 
     def _address(self, reported: str | None) -> str:
         return _clean(reported) if self._has_addresses else ""
@@ -187,16 +169,16 @@ class Core:
         # The earlier users must not learn where the browser goes under another user.
         if login.claims[-1].secret:
             checks[-1] = checks[-1]._replace(address=self._address(address))
-        found = self._records.check(checks)
+        found = self.records.check(checks)
         if all(found):
             return True
         if later := keys[found.index(False) + 1 :]:
-            self._records.delete_all(later, "impersonation-end")
+            self.records.delete_all(later, "impersonation-end")
         return False
 
     def exists(self, login: Login) -> bool:
         """Like `check`, for code that reads somebody else's session. It counts as no use, and changes nothing."""
-        return self._records.exist(self._keys(login))
+        return self.records.exist(self._keys(login))
 
     def admit(
         self,
@@ -226,11 +208,11 @@ class Core:
 
     def restart_expiry(self, login: Login, idle_s: float) -> Login:
         """Makes the records last for this long from now, even if that is shorter than before."""
-        return self._set_ttls(login, [_ttl_ms(idle_s)] * len(login.claims))
+        return self._set_ttls(login, [ttl_ms_for(idle_s)] * len(login.claims))
 
     def extend(self, login: Login, idle_s: float) -> Login:
         """Makes the records last for this long without a request. Sends nothing if they already do."""
-        ttl_ms = _ttl_ms(idle_s)
+        ttl_ms = ttl_ms_for(idle_s)
         return self._set_ttls(login, [ttl_ms if claim.ttl_ms < ttl_ms else None for claim in login.claims])
 
     def _set_ttls(self, login: Login, ttls_ms: list[int | None]) -> Login:
@@ -241,7 +223,7 @@ class Core:
                 claim = replace(claim, ttl_ms=ttl_ms)
             claims.append(claim)
         if checks:
-            self._records.check(checks)
+            self.records.check(checks)
         return Login(tuple(claims))
 
     def start(
@@ -265,7 +247,7 @@ class Core:
             admitted = None
         if admitted and (repeated := admitted.up_to(user)):
             for key in self._keys(admitted)[len(repeated.claims) :]:
-                self._records.delete(key, "impersonation-end")
+                self.records.delete(key, "impersonation-end")
             if is_authenticated:
                 repeated = repeated.confirmed()
             elif repeated != admitted:
@@ -273,34 +255,20 @@ class Core:
             return self.extend(repeated, idle_s)
         # Without the new user's credentials, a change of the user is an impersonation.
         earlier = self.extend(admitted, idle_s).claims if admitted else ()
-        login = Login((*earlier, new_claim(user, idle_s)))
-        self.create(login, agent, address, account=account, is_machine=is_machine)
-        return login if earlier else login.confirmed()
-
-    def create(
-        self,
-        login: Login,
-        agent: str | None,
-        address: str | None,
-        *,
-        account: object = None,
-        is_machine: bool = False,
-        has_limit: bool = True,
-        name: str = "",
-        lifetime_s: float | None = None,
-        callers: Sequence[Login] = (),
-    ) -> None:
-        """Creates the record of the login's last claim, unless one of the `callers` has ended."""
-        claim, agent, address = login.claims[-1], _clean(agent), self._address(address)
-        lifetime_ms = math.ceil((lifetime_s or self._lifetime_s or 0) * 1000)
-        record = NewRecord(self._keys(login)[-1], claim.user.id, record_value(agent, address), claim.ttl_ms, lifetime_ms)
-        record = record._replace(agent=agent, address=address, name=name, callers=self.callers(*callers))
-        is_device = not (login.is_impersonation or _is_token(claim))
-        if is_device and is_machine:
+        claim = Claim(user, new_secret(), ttl_ms_for(idle_s), 0 if earlier else time.time(), is_new=True)
+        login = Login((*earlier, claim))
+        record = self.new_record(login, agent, address)
+        if not earlier and is_machine:
             record = record._replace(state="machine")
-        elif is_device:
-            record = record._replace(state="pending", limit=self._limit_of(account, claim.user) if has_limit else None)
-        self._records.create([record])
+        elif not earlier:
+            record = record._replace(state="pending", limit=self.limit_of(account, user))
+        self.records.create([record])
+        return login
+
+    def new_record(self, login: Login, agent: str | None, address: str | None) -> NewRecord:
+        agent, address = _clean(agent), self._address(address)
+        key, value, ttl_ms = self._keys(login)[-1], record_value(agent, address), login.claims[-1].ttl_ms
+        return NewRecord(key, login.user.id, value, ttl_ms, self._lifetime_ms, agent=agent, address=address)
 
     def end(self, login: Login, reason: str = "logout") -> Login | None:
         """
@@ -310,7 +278,7 @@ class Core:
         keys = self._keys(login)
         # The target of an impersonation keeps her transition record, because none of her devices ends.
         transition = self._transition_key(login.claims[0].user)
-        existed = {key: self._records.delete(key, reason) for key in dict.fromkeys([transition, *keys])}
+        existed = {key: self.records.delete(key, reason) for key in dict.fromkeys([transition, *keys])}
         if all(existed[key] for key in keys):
             return None
         return Login(tuple(replace(claim, is_ended=True) for claim in login.claims))
@@ -318,10 +286,10 @@ class Core:
     def drop(self, login: Login, reason: str) -> None:
         """Deletes the records of a session that the framework has ended, except for a shared transition record."""
         if keys := [key for key, claim in zip(self._keys(login), login.claims, strict=True) if claim.secret]:
-            self._records.delete_all(keys, reason)
+            self.records.delete_all(keys, reason)
 
     def devices(self, user: User, *callers: Login) -> list[Device]:
-        return list(map(device_of, self._records.devices(user.id, self._prefix_of(user), self.callers(*callers))))
+        return list(map(device_of, self.records.devices(user.id, self._prefix_of(user), self.callers(*callers))))
 
     def is_current(self, login: Login, device_id: str) -> bool:
         return self._prefix_of(login.user) + device_id == self._keys(login)[-1]
@@ -332,20 +300,19 @@ class Core:
 
     def end_device(self, user: User, device_id: str, *callers: Login, reason: str = "other-device") -> bool:
         """Ends every record that the device stands for in the list."""
-        with self._refusing(*callers):
-            return self._records.end_device(user.id, device_id, self._prefix_of(user), self.callers(*callers), reason) > 0
+        with self._calling(*callers) as required:
+            return self.records.end_device(user.id, device_id, self._prefix_of(user), required, reason) > 0
 
     def end_others(self, login: Login, reason: str) -> tuple[Login, int]:
         """Also ends every copy of this device's secret. Returns the login with a new one, and the number of others."""
-        renewed, prefix = _renewed(login), self._prefix_of(login.user)
-        with self._refusing(login):
-            count = self._records.end_others(login.user.id, prefix, self.callers(login), self._keys(renewed)[-1], reason)
-        return renewed, count
+        renewed, prefix = login.renewed(), self._prefix_of(login.user)
+        with self._calling(login) as required:
+            return renewed, self.records.end_others(login.user.id, prefix, required, self._keys(renewed)[-1], reason)
 
     @contextmanager
-    def _refusing(self, *callers: Login) -> Iterator[None]:
+    def _calling(self, *callers: Login) -> Iterator[list[Caller]]:
         try:
-            yield
+            yield self.callers(*callers)
         except NotLoggedInError:
             # The check ends the impersonations that relied on the missing record.
             for login in (one for one in callers if one.is_impersonation):
@@ -354,15 +321,15 @@ class Core:
 
     def renew(self, login: Login) -> Login:
         """Moves the record to a new secret, which ends every copy of this device's cookies."""
-        renewed = _renewed(login)
-        if not self._records.rename(self._keys(login)[-1], self._keys(renewed)[-1], login.user.id):
+        renewed = login.renewed()
+        if not self.records.rename(self._keys(login)[-1], self._keys(renewed)[-1], login.user.id):
             raise NotLoggedInError("This login has ended.")
         return renewed
 
     def end_all(self, user: User, reason: str, sparing: Login | None = None) -> int:
         spared = sparing and sparing.up_to(user)
         spared_key = self._keys(spared)[-1] if spared else None
-        return self._records.delete_user(user.id, self._prefix_of(user), reason, spared_key)
+        return self.records.delete_user(user.id, self._prefix_of(user), reason, spared_key)
 
     def create_transition(
         self, users: Iterable[User], lifetime_s: float, tenant: str | None = None, *, has_all_places: bool = False
@@ -388,7 +355,7 @@ class Core:
         # The marker of the default place is set last, because it refuses every later run.
         markers = [self._prefix_at(place) + name for place in sorted(ids_by_place, reverse=True)]
         plain_marker = f"{self._prefix}transition"
-        if any(map(self._records.has_marker, {plain_marker, *markers})):
+        if any(map(self.records.has_marker, {plain_marker, *markers})):
             raise LoginsError(
                 "The transition has already run, or the package is already in use. Running it now would revive "
                 "ended logins, so let the remaining users log in again."
@@ -400,7 +367,7 @@ class Core:
             for one in ids
         )
         while batch := list(islice(records, TRANSITION_BATCH)):
-            self._records.create(batch)
+            self.records.create(batch)
         for marker in [*markers, plain_marker] if has_all_places else markers:
-            self._records.set_marker(marker)
+            self.records.set_marker(marker)
         return sum(map(len, ids_by_place.values()))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Any
 
-from redis import RedisCluster
+from redis import Redis
 from redis.backoff import NoBackoff
 from redis.connection import _RESP3Parser  # type: ignore[attr-defined]
 from redis.retry import Retry
@@ -25,7 +25,7 @@ class Subscription:
 
     def __init__(self, client: Any) -> None:
         with explained():
-            node = client.get_redis_connection(client.get_random_node()) if isinstance(client, RedisCluster) else client
+            node = client if isinstance(client, Redis) else client.get_redis_connection(client.get_random_node())
         options = {
             "protocol": 3,
             # Some releases of hiredis cannot read pushes, and a cluster client's hook would select it.

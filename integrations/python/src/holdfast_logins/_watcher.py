@@ -145,7 +145,9 @@ class Watcher:
     def _poll(self, source: Subscription | _Polling) -> None:
         changed = source.changes()
         with self._lock:
-            keys = [*self._watches] if changed is None else [*filter(self._watches.__contains__, changed | self._unread)]
+            keys = (
+                [*self._watches] if changed is None else [*filter(self._watches.__contains__, changed | self._unread)]
+            )
             self._unread.clear()
         for key in source.missing(keys):
             with self._lock:
