@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from redis import Redis
@@ -14,7 +14,7 @@ from ._server import Words, connect_like, decoded, explained
 
 # After this silence, the connection is replaced.
 SILENCE_S = 2
-BATCH = 1000
+BATCH = 100
 
 
 class Subscription:
@@ -40,8 +40,7 @@ class Subscription:
         self._changed: set[str] | None = None
 
     def open(self, prefixes: Sequence[str]) -> None:
-        # Without a handler, redis-py drops invalidations.
-        self._connection._parser.set_invalidation_push_handler(lambda push: push)
+        self._connection._parser.set_invalidation_push_handler(self._note)
         self._send([("CLIENT", "TRACKING", "ON", "BCAST", *(word for one in prefixes for word in ("PREFIX", one)))])
 
     def changes(self) -> set[str] | None:
@@ -50,10 +49,12 @@ class Subscription:
         changed, self._changed = self._changed, set()
         return changed
 
-    def missing(self, keys: Collection[str]) -> list[str]:
-        commands: list[Words] = [("EXISTS", key) for key in keys]
-        found = [reply for at in range(0, len(commands), BATCH) for reply in self._send(commands[at : at + BATCH])]
-        return [key for key, count in zip(keys, found, strict=True) if count == 0]
+    def missing(self, keys: Sequence[str]) -> Iterator[str]:
+        batches = [keys[at : at + BATCH] for at in range(0, len(keys), BATCH)]
+        for batch, count in zip(batches, self._send([("EXISTS", *batch) for batch in batches]), strict=True):
+            if count < len(batch):
+                found = self._send([("EXISTS", key) for key in batch])
+                yield from (key for key, exists in zip(batch, found, strict=True) if not exists)
 
     def close(self) -> None:
         self._connection.disconnect()
@@ -63,12 +64,14 @@ class Subscription:
         with explained():
             self._connection.send_packed_command(self._connection.pack_commands(commands))
             while len(replies) < len(commands):
-                match decoded(self._connection.read_response(push_request=True)):
-                    case ["invalidate", None]:
-                        self._changed = None
-                    case ["invalidate", keys]:
-                        if self._changed is not None:
-                            self._changed.update(keys)
-                    case int() | str() as reply:
-                        replies.append(reply)
+                # A push is read as None.
+                if (reply := self._connection.read_response(push_request=True)) is not None:
+                    replies.append(reply)
         return replies
+
+    def _note(self, invalidation: list[Any]) -> None:
+        _, keys = decoded(invalidation)
+        if keys is None:
+            self._changed = None
+        elif self._changed is not None:
+            self._changed.update(keys)

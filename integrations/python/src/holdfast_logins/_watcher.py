@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import time
-from collections.abc import Callable, Collection, Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from inspect import isawaitable
@@ -44,7 +44,7 @@ class _Polling:
     def changes(self) -> set[str] | None:
         return None
 
-    def missing(self, keys: Collection[str]) -> list[str]:
+    def missing(self, keys: Sequence[str]) -> list[str]:
         return [key for key in keys if not self._records.exist([key])]
 
     def close(self) -> None: ...
