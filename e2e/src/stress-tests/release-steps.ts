@@ -79,6 +79,8 @@ const chosenSteps: readonly Step[] = [
   inLane('logins --rounds 20 --steps removals', 45),
   inLane('logins --rounds 20 --steps installations', 5),
   inLane('logouts --rounds 20', 10),
+  inLane('token-recipes 300', 3),
+  inLane('toolchains linters esbuild rollup next-auth', 4),
   alone('login-checks', 1),
   alone('express-rate', 1),
   alone('stream-libraries', 10),

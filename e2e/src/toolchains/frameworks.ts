@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { filesOf } from '../recipes/manual.ts';
+import { nextAuth } from '../recipes/next-auth.ts';
 import { examplesOf, type Toolchain } from './project.ts';
 
 const nitroRoutes = {
@@ -83,8 +85,7 @@ export const frameworks: Readonly<Record<string, Toolchain>> = {
   next: {
     packages: ['next@16.5.0', 'react@19', 'react-dom@19'],
     async check(project) {
-      const [client = '', session = ''] = await examplesOf(project, 'docs/using/nextjs.md');
-      await project.write({ ...nextRoutes, 'lib/holdfast.js': client, 'lib/session.js': session });
+      await project.write({ ...nextRoutes, ...(await filesOf('docs/using/nextjs.md')) });
       await project.run('next', 'build');
       await project.serve(['next', 'start', '--hostname', '127.0.0.1'], async (origin) => {
         const login = await fetch(`${origin}/session`, { method: 'POST' });
@@ -95,6 +96,7 @@ export const frameworks: Readonly<Record<string, Toolchain>> = {
       });
     },
   },
+  'next-auth': nextAuth,
   'old-frameworks': {
     packages: [
       ...['fastify@4', '@fastify/cookie@9', '@fastify/session@10', 'express@4', 'express-session@1.16'],

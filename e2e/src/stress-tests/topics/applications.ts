@@ -40,6 +40,15 @@ export const applicationTests: StressTests = {
     minutes: 100,
     program: 'e2e/src/logins/main.ts',
   },
+  'token-recipes': {
+    does: "Runs the manual's recipes for tokens through two proxies, while the leader is killed. SIZE times each, a refresh and the creation of a token race a deletion by user, and two logins end each other, by device and with endOthers. Then loses the quorum.",
+    passesIf:
+      'no token outlives a deletion; of two logins that end each other, exactly one succeeds; and in the outage every recipe fails, and logs nobody out',
+    minutes: 3,
+    smoke: '10',
+    size: 300,
+    load: async () => (await import('../../recipes/races.ts')).proveRecipes,
+  },
   'express-rate': {
     does: 'Lets 50 visitors open pages of Express with Passport, whose sessions and login records share one connection to a proxy. Alternates half-second turns with and without the package for logins. Option: the number of turns.',
     passesIf: 'Express keeps 0.7 of its rate',

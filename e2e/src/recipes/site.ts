@@ -1,0 +1,85 @@
+/** An application that runs all recipes, with its identity provider. */
+import { text } from 'node:stream/consumers';
+import { Auth, type AuthConfig } from '@auth/core';
+import { UnstorageAdapter } from '@auth/unstorage-adapter';
+import { createStorage } from 'unstorage';
+import { loadRecipes, type Recipes } from './manual.ts';
+import { requestHeaders } from './next-headers.ts';
+import { client, type IdentityProvider, listen, startProvider } from './provider.ts';
+import { Visitor } from './visitor.ts';
+
+/** The configurations of Auth.js. `linking` has JWTs and an adapter, and `plain` has no recipe. */
+const setups = ['jwt', 'linking', 'database', 'provider', 'plain'] as const;
+export type Setup = (typeof setups)[number];
+
+export interface Site extends AsyncDisposable {
+  readonly recipes: Recipes;
+  readonly provider: IdentityProvider;
+  readonly configs: Readonly<Record<Setup, AuthConfig>>;
+  visitor(setup: Setup, account: string): Visitor;
+  /** Resolves to the response's status. */
+  postLogoutToken(token: string): Promise<number>;
+}
+
+/** @param url of Holdfast's Redis protocol */
+export async function startSite(directory: string, url: string): Promise<Site> {
+  function route(request: Request): Promise<Response> {
+    const name = new URL(request.url).pathname.split('/')[1];
+    if (name === 'logout') return recipes.backChannelLogout(request, (sub) => `idp:${sub}`);
+    return requestHeaders.run(request.headers, () => Auth(request, configs[name as Setup]));
+  }
+  const server = await listen(async (incoming, outgoing) => {
+    const { method = 'GET', url: path } = incoming;
+    const headers = incoming.headers as Record<string, string>;
+    const body = method === 'POST' ? await text(incoming) : null;
+    const request = new Request(server.origin + path, { method, headers, body });
+    const response = await route(request).catch((error) => new Response(String(error), { status: 500 }));
+    outgoing.writeHead(response.status, [...response.headers].flat()).end(await response.text());
+  });
+  const logoutUri = `${server.origin}/logout`;
+  const callbacks = setups.map((setup) => `${server.origin}/${setup}/callback/idp`);
+  const provider = await startProvider(callbacks, logoutUri);
+  const secret = crypto.randomUUID();
+  const recipes = await loadRecipes(directory, {
+    HOLDFAST_URL: url,
+    AUTH_SECRET: secret,
+    OIDC_ISSUER: provider.origin,
+    OIDC_CLIENT_ID: client.clientId,
+    OIDC_JWKS_URI: `${provider.origin}/jwks`,
+  });
+  const configOf = (setup: Setup): AuthConfig => ({
+    basePath: `/${setup}`,
+    secret,
+    trustHost: true,
+    providers: [{ id: 'idp', name: 'Provider', type: 'oidc', issuer: provider.origin, ...client }],
+    callbacks: {
+      // Many applications let the client update its token like this.
+      jwt: ({ token, session }) => ({ ...token, ...session }),
+      session: ({ session, token, user }) => ({ expires: session.expires, user: { id: user?.id ?? token.sub } }),
+    },
+  });
+  const adapter = UnstorageAdapter(createStorage());
+  const configs = {
+    jwt: recipes.withJwts(configOf('jwt')),
+    linking: recipes.withJwts({ ...configOf('linking'), adapter, session: { strategy: 'jwt' } }),
+    database: recipes.withDatabase({ ...configOf('database'), adapter }),
+    provider: recipes.withProvider(configOf('provider')),
+    plain: configOf('plain'),
+  };
+  return {
+    recipes,
+    provider,
+    configs,
+    visitor: (setup, account) => new Visitor(`${server.origin}/${setup}`, account),
+    async postLogoutToken(token) {
+      const response = await fetch(logoutUri, { method: 'POST', body: new URLSearchParams({ logout_token: token }) });
+      await response.text();
+      return response.status;
+    },
+    async [Symbol.asyncDispose]() {
+      server[Symbol.dispose]();
+      provider[Symbol.dispose]();
+      await recipes[Symbol.asyncDispose]();
+    },
+  };
+}
