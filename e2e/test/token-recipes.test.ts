@@ -101,7 +101,7 @@ describe("the manual's recipes for Auth.js and tokens", () => {
 
   it("let no update of a session replace its JWT's user or secret", async () => {
     const visitor = await site.visitor('jwt', 'finn').signIn();
-    const body = JSON.stringify({ data: { sub: '', login: 'chosen' } });
+    const body = JSON.stringify({ data: { sub: '', loginSecret: 'chosen' } });
     const request = requestOf(visitor, '/jwt/session', { method: 'POST', body });
     const response = await Auth(request, { ...site.configs.jwt, skipCSRFCheck });
     assert.deepEqual(((await response.json()) as { user: unknown }).user, { id: 'idp:finn' });
