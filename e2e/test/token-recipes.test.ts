@@ -75,8 +75,11 @@ describe("the manual's recipes for Auth.js and tokens", () => {
       await visitor.post('signout');
       assert.equal(await thief.user(), undefined);
       assert.equal(await other.user(), user);
-      const devices = await recipes.listDevices({ user, secret: 'unknown' });
-      assert.deepEqual(devices.map(({ label }) => label), ['Firefox on Windows']);
+      const devices = await recipes.logins.devices(user);
+      assert.deepEqual(
+        devices.map(({ label }) => label),
+        ['Firefox on Windows'],
+      );
     });
   }
 
@@ -117,7 +120,14 @@ describe("the manual's recipes for Auth.js and tokens", () => {
     const withUser = (user: string) => apiToken.replace(/^[^.]+/, Buffer.from(user).toString('base64url'));
     const others = ['bob', '\0', '\n', 'x'.repeat(225), 'x'.repeat(5_000)].map(withUser);
     const invalidText = apiToken.replace(/^[^.]+/, '_'.repeat(300));
-    for (const token of [undefined, '', 'a.k.b', invalidText, ...others, apiToken.replace(/\..*/, `.${login.secret}`)]) {
+    for (const token of [
+      undefined,
+      '',
+      'a.k.b',
+      invalidText,
+      ...others,
+      apiToken.replace(/\..*/, `.${login.secret}`),
+    ]) {
       for (const check of [recipes.authenticate, recipes.refresh, recipes.authenticateToken])
         assert.equal(await check(token), null, token);
     }

@@ -5,6 +5,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { AuthConfig } from '@auth/core';
+import type { Device, LoginsApi } from '../../../packages/adapters/express-logins/src/core/index.ts';
 
 export interface Login {
   readonly user: string;
@@ -30,16 +31,12 @@ export interface Recipes extends AsyncDisposable {
   refresh(token: unknown): Promise<Tokens | null>;
   createToken(caller: Login, name: string): Promise<string>;
   authenticateToken(token: unknown): Promise<Login | null>;
-  listDevices(caller: Login): Promise<{ id: string; label: string; isCurrent: boolean }[]>;
+  listDevices(caller: Login): Promise<Device[]>;
   endDevice(caller: Login, id: string): Promise<unknown>;
   endOtherDevices(caller: Login): Promise<Tokens>;
   startLogin(user: string, sid: string | undefined): Promise<string>;
   backChannelLogout(request: Request, userOf: (sub: string) => string): Promise<Response>;
-  readonly logins: {
-    check(user: string, secret: string): Promise<boolean>;
-    end(user: string, secret: string): Promise<unknown>;
-    endAll(user: string): Promise<unknown>;
-  };
+  readonly logins: LoginsApi;
 }
 
 /** A page's blocks of code, by the path in their first line. */

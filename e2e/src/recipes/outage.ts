@@ -18,7 +18,9 @@ export async function checkOutage(site: Site, inOutage: (during: () => Promise<v
   const login = (await recipes.authenticate(tokens.access_token)) ?? assert.fail();
   const apiToken = await recipes.createToken(login, 'script');
   const doomed = (await recipes.authenticate((await recipes.logIn('doomed')).access_token)) ?? assert.fail();
-  const request = new Request('http://shop.example', { headers: { cookie: `${SESSION_COOKIE}=${staying[0]?.cookie}` } });
+  const request = new Request('http://shop.example', {
+    headers: { cookie: `${SESSION_COOKIE}=${staying[0]?.cookie}` },
+  });
 
   let logoutToken = '';
   await inOutage(async () => {

@@ -34,7 +34,9 @@ const unlessEnded = <T>(call: Promise<T>): Promise<T | null> =>
   call.catch((error) => (error.status === 401 ? null : Promise.reject(error)));
 
 async function logIn(recipes: Recipes, user: string): Promise<Login> {
-  return (await recipes.authenticate((await recipes.logIn(user)).access_token)) ?? assert.fail('a new login is refused');
+  return (
+    (await recipes.authenticate((await recipes.logIn(user)).access_token)) ?? assert.fail('a new login is refused')
+  );
 }
 
 /** Each step uses the credential that the last one gave, until one is refused. All must be dead after the deletion. */
@@ -69,7 +71,11 @@ async function duel(
   const winners = results.filter((login) => login !== null);
   assert.equal(winners.length, 1, `${user}: the number of requests that succeeded`);
   const devices = await owner.listDevices(winners[0] ?? assert.fail());
-  assert.deepEqual(devices.map(({ isCurrent }) => isCurrent), [true], `${user}: only the winner is left`);
+  assert.deepEqual(
+    devices.map(({ isCurrent }) => isCurrent),
+    [true],
+    `${user}: only the winner is left`,
+  );
   return results[0] === null ? 'the thief was first' : 'the owner was first';
 }
 
@@ -135,7 +141,12 @@ export async function proveRecipes(rounds: number): Promise<void> {
 
   await checkOutage(first, (during) =>
     store.withoutQuorum(async () => {
-      await until('the quorum is lost', () => store.redis.set('probe', '').then(() => false, () => true));
+      await until('the quorum is lost', () =>
+        store.redis.set('probe', '').then(
+          () => false,
+          () => true,
+        ),
+      );
       await during();
     }),
   );
