@@ -139,6 +139,7 @@ export async function proveRecipes(rounds: number): Promise<void> {
     print(`ok ${name}: ${started} rounds with ${kills} kills of the leader (${counts})`);
   }
 
+  await store.redis.connect();
   await checkOutage(first, (during) =>
     store.withoutQuorum(async () => {
       await until('the quorum is lost', () =>
