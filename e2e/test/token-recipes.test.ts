@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
-import { Auth, skipCSRFCheck } from '@auth/core';
+import { auth, skipCSRFCheck } from '../src/recipes/auth-core.ts';
 import { decodeJwt, type JWTPayload, SignJWT, UnsecuredJWT } from 'jose';
 import { ClusterProcess } from '../src/cluster-process.ts';
 import { FIREFOX } from '../src/logins/browser.ts';
@@ -106,7 +106,7 @@ describe("the manual's recipes for Auth.js and tokens", () => {
     const visitor = await site.visitor('jwt', 'finn').signIn();
     const body = JSON.stringify({ data: { sub: '', loginSecret: 'chosen' } });
     const request = requestOf(visitor, '/jwt/session', { method: 'POST', body });
-    const response = await Auth(request, { ...site.configs.jwt, skipCSRFCheck });
+    const response = await auth(request, { ...site.configs.jwt, skipCSRFCheck });
     assert.deepEqual(((await response.json()) as { user: unknown }).user, { id: 'idp:finn' });
   });
 

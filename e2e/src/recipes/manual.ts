@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { AuthConfig } from '@auth/core';
+import type { AuthConfig } from './auth-core.ts';
 import type { Device, LoginsApi } from '../../../packages/adapters/express-logins/src/core/index.ts';
 
 export interface Login {

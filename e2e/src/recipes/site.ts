@@ -1,7 +1,6 @@
 /** An application that runs all recipes, with its identity provider. */
 import { text } from 'node:stream/consumers';
-import { Auth, type AuthConfig } from '@auth/core';
-import { UnstorageAdapter } from '@auth/unstorage-adapter';
+import { type AuthConfig, adapterFor, auth } from './auth-core.ts';
 import { createStorage } from 'unstorage';
 import { loadRecipes, type Recipes } from './manual.ts';
 import { requestHeaders } from './next-headers.ts';
@@ -11,6 +10,8 @@ import { Visitor } from './visitor.ts';
 /** The configurations of Auth.js. `linking` has JWTs and an adapter, and `plain` has no recipe. */
 const setups = ['jwt', 'linking', 'database', 'provider', 'plain'] as const;
 export type Setup = (typeof setups)[number];
+
+type CallbackParameters = Partial<Record<'token' | 'session' | 'user', Record<string, unknown>>>;
 
 export interface Site extends AsyncDisposable {
   readonly recipes: Recipes;
@@ -26,7 +27,7 @@ export async function startSite(directory: string, url: string): Promise<Site> {
   function route(request: Request): Promise<Response> {
     const name = new URL(request.url).pathname.split('/')[1];
     if (name === 'logout') return recipes.backChannelLogout(request, (sub) => `idp:${sub}`);
-    return requestHeaders.run(request.headers, () => Auth(request, configs[name as Setup]));
+    return requestHeaders.run(request.headers, () => auth(request, configs[name as Setup]));
   }
   const server = await listen(async (incoming, outgoing) => {
     const { method = 'GET', url: path } = incoming;
@@ -54,11 +55,11 @@ export async function startSite(directory: string, url: string): Promise<Site> {
     providers: [{ id: 'idp', name: 'Provider', type: 'oidc', issuer: provider.origin, ...client }],
     callbacks: {
       // Many applications let the client update its token like this.
-      jwt: ({ token, session }) => ({ ...token, ...session }),
-      session: ({ session, token, user }) => ({ expires: session.expires, user: { id: user?.id ?? token.sub } }),
+      jwt: ({ token, session }: CallbackParameters) => ({ ...token, ...session }),
+      session: ({ token, user }: CallbackParameters) => ({ user: { id: user?.id ?? token?.sub } }),
     },
   });
-  const adapter = UnstorageAdapter(createStorage());
+  const adapter = adapterFor(createStorage());
   const configs = {
     jwt: recipes.withJwts(configOf('jwt')),
     linking: recipes.withJwts({ ...configOf('linking'), adapter, session: { strategy: 'jwt' } }),
