@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
-import { auth, skipCSRFCheck } from '../src/recipes/auth-core.ts';
 import { decodeJwt, type JWTPayload, SignJWT, UnsecuredJWT } from 'jose';
 import { ClusterProcess } from '../src/cluster-process.ts';
 import { FIREFOX } from '../src/logins/browser.ts';
+import { auth, skipCSRFCheck } from '../src/recipes/auth-core.ts';
 import type { Login, Recipes } from '../src/recipes/manual.ts';
 import { checkOutage } from '../src/recipes/outage.ts';
 import { type Site, startSite } from '../src/recipes/site.ts';

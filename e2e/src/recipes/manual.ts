@@ -4,15 +4,15 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type { AuthConfig } from './auth-core.ts';
 import type { Device, LoginsApi } from '../../../packages/adapters/express-logins/src/core/index.ts';
+import type { AuthConfig } from './auth-core.ts';
 
 export interface Login {
   readonly user: string;
   readonly secret: string;
 }
 
-export interface Tokens {
+interface Tokens {
   readonly access_token: string;
   readonly refresh_token: string;
 }

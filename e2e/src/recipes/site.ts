@@ -1,7 +1,7 @@
 /** An application that runs all recipes, with its identity provider. */
 import { text } from 'node:stream/consumers';
-import { type AuthConfig, adapterFor, auth } from './auth-core.ts';
 import { createStorage } from 'unstorage';
+import { type AuthConfig, adapterFor, auth } from './auth-core.ts';
 import { loadRecipes, type Recipes } from './manual.ts';
 import { requestHeaders } from './next-headers.ts';
 import { client, type IdentityProvider, listen, startProvider } from './provider.ts';
@@ -9,7 +9,7 @@ import { Visitor } from './visitor.ts';
 
 /** The configurations of Auth.js. `linking` has JWTs and an adapter, and `plain` has no recipe. */
 const setups = ['jwt', 'linking', 'database', 'provider', 'plain'] as const;
-export type Setup = (typeof setups)[number];
+type Setup = (typeof setups)[number];
 
 type CallbackParameters = Partial<Record<'token' | 'session' | 'user', Record<string, unknown>>>;
 
