@@ -94,7 +94,7 @@ export interface Instance {
   readonly settings: Settings;
 }
 
-/** Takes one rule, or a part of it, out of the package. Its case must then fail. */
+/** Takes a rule out of the code that connects a package to its framework. Its case must then fail. */
 export interface Removal {
   /** A `CaseName`, or the name of one of the variant's `ownCases`. */
   readonly case: string;
@@ -144,7 +144,7 @@ export interface Framework {
   readonly notApplicable?: Readonly<Partial<Record<CaseName, string>>>;
   /** The cases of rules that the package does not follow yet. Its page in the manual says what is missing. */
   readonly notYet?: readonly CaseName[];
-  /** Usually only the first variant has removals. It then needs one for each rule, unless `keptByFramework` has the rule. */
+  /** Usually only the first variant has removals. It then needs one for each rule that has no transcript and is not in `keptByFramework`. */
   readonly removals?: readonly Removal[];
   /** For each rule that holds without any code in the package, the reason. */
   readonly keptByFramework?: Readonly<Partial<Record<CaseName, string>>>;

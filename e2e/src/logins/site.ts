@@ -7,7 +7,7 @@ import { type Account, App } from './app.ts';
 import type { Browser } from './browser.ts';
 import type { Framework, Settings, Workspace } from './framework.ts';
 import type { Servers, Urls } from './servers.ts';
-import type { Watch } from './tap.ts';
+import { failing, type Watch } from './tap.ts';
 import { prepareWorkspace } from './workspace.ts';
 
 export const DEVICES_MAX = 2;
@@ -158,7 +158,7 @@ export class Site implements AsyncDisposable {
 
   /** Fails one command, for this account alone. */
   fail(command: string, { id }: Account): Watch {
-    return this.servers.tap.watch((words) => words[0] === command && userOf(words) === id, true);
+    return this.servers.tap.watch((words) => words[0] === command && userOf(words) === id, failing);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,7 +1,17 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
-type Command = readonly string[];
+export type Command = readonly string[];
+
+/** Returns the command that the proxy gets in the place of a watched one. */
+export type Replacement = (name: string) => string;
+
+/** Without its arguments, a command gets an ERR in its place among the replies. phpredis does not even throw for that. */
+export const failing: Replacement = (name) => name;
+/** The reply is that of a proxy that is too old for the command. */
+export const unknown: Replacement = (name) => `${name}?`;
+
+export const handshakeCommands = ['AUTH', 'CLIENT', 'HELLO', 'SELECT'];
 
 export interface Watch extends Disposable {
   readonly commands: readonly Command[];
@@ -9,7 +19,7 @@ export interface Watch extends Disposable {
 
 interface Watcher {
   readonly matches: (command: Command) => boolean;
-  readonly isFailing: boolean;
+  readonly replacement: Replacement | undefined;
   readonly commands: Command[];
 }
 
@@ -42,8 +52,8 @@ export class Tap implements Disposable {
     return `127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
 
-  watch(matches: Watcher['matches'], isFailing = false): Watch {
-    const watcher = { matches, isFailing, commands: [] };
+  watch(matches: Watcher['matches'], replacement?: Replacement): Watch {
+    const watcher = { matches, replacement, commands: [] };
     this.#watchers.add(watcher);
     return { commands: watcher.commands, [Symbol.dispose]: () => this.#watchers.delete(watcher) };
   }
@@ -68,10 +78,8 @@ export class Tap implements Disposable {
         const { words, length } = command;
         const watchers = [...this.#watchers].filter(({ matches }) => matches(words));
         for (const { commands } of watchers) commands.push(words);
-        // Without its arguments, a command gets an ERR in its place among the replies. phpredis does not even throw for that.
-        const [name = ''] = words;
-        const isFailing = watchers.some((watcher) => watcher.isFailing);
-        output += isFailing ? `*1\r\n$${name.length}\r\n${name}\r\n` : input.slice(0, length);
+        const name = watchers.find(({ replacement }) => replacement)?.replacement?.(words[0] ?? '');
+        output += name === undefined ? input.slice(0, length) : `*1\r\n$${name.length}\r\n${name}\r\n`;
         input = input.slice(length);
       }
       far.write(output, 'latin1');

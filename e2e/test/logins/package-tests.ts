@@ -1,5 +1,6 @@
 /** The quick cases of the conformance test, for each package. `npm run prove -- logins` runs all cases, and more rounds. */
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
 import { skip } from '../../../test-kit/src/skip.ts';
 import { casesOf, quickCasesOf, type Variant } from '../../src/logins/cases/index.ts';
 import { rules } from '../../src/logins/framework.ts';
@@ -8,6 +9,7 @@ import { Servers } from '../../src/logins/servers.ts';
 import { editedFiles, inClone } from '../../src/logins/workspace.ts';
 
 const ROUNDS = 4;
+const transcripts = readdirSync(inClone('e2e/test/logins/transcripts'));
 
 /** Defines the tests of these variants. Call it where the suite is defined. */
 export function testPackages(suite: Mocha.Suite, variants: Readonly<Record<string, Variant>>): void {
@@ -26,7 +28,7 @@ export function testPackages(suite: Mocha.Suite, variants: Readonly<Record<strin
     const { removals = [], notApplicable, notYet, keptByFramework, lint } = framework;
 
     if (removals.length > 0) {
-      it(`${name} has a removal that applies for each rule`, async () => {
+      it(`${name} has a transcript, or a removal that applies, for each rule`, async () => {
         const names = casesOf(framework).map((one) => one.name);
         for (const removal of removals) {
           assert.ok(names.includes(removal.case), `there is no case ${removal.case}`);
@@ -34,6 +36,7 @@ export function testPackages(suite: Mocha.Suite, variants: Readonly<Record<strin
         }
         const isCovered = (rule: (typeof rules)[number]) =>
           removals.some((removal) => removal.case === rule) ||
+          transcripts.some((file) => file.includes(`${rule}-`)) ||
           notApplicable?.[rule] ||
           notYet?.includes(rule) ||
           keptByFramework?.[rule];

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { type Account, type App, remembered, summaryOf } from '../app.ts';
 import { Browser } from '../browser.ts';
 import type { Site } from '../site.ts';
+import { failing } from '../tap.ts';
 import { assertError } from './rules.ts';
 
 export async function logout(site: Site): Promise<void> {
@@ -19,7 +20,7 @@ export async function logout(site: Site): Promise<void> {
   assert.equal(keys.length, 1, 'a logout left its record');
   if (!site.framework.isCluster) {
     const isEnding = ([name, key]: readonly string[]) => name === 'SESSION.END' && key === keys[0];
-    using _ = site.servers.tap.watch(isEnding, true);
+    using _ = site.servers.tap.watch(isEnding, failing);
     assertError(await second.send(laptop, 'logout'), 'a logout that could not delete its record');
   }
   await second.logIn(ann, remembered, phone);

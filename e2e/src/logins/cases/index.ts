@@ -17,7 +17,7 @@ import { control, thief } from './thief.ts';
 export interface Case {
   /** Throws if the package fails. It may resolve to its figures. */
   readonly run: (site: Site, rounds: number) => Promise<unknown>;
-  /** CI leaves it out, because it starts further instances, or takes seconds. */
+  /** CI leaves it out, because it starts further instances, takes seconds, or shows only what a transcript does. */
   readonly isSlow?: boolean;
   /** It runs after the others, and by itself. The others run at the same time, each with accounts of its own. */
   readonly isAlone?: boolean;
@@ -54,14 +54,14 @@ const cases: Readonly<Record<CaseName, Case>> = {
   'previous-release': { run: previousRelease, isSlow: true, needs: 'tap' },
   'odd-user': { run: rules.oddUser },
   relogin: { run: differences.logoutAndLogin },
-  'ended-request': { run: differences.endedRequestEndsNothing },
+  'ended-request': { run: differences.endedRequestEndsNothing, isSlow: true },
   'own-device': { run: differences.endingOwnDevice, needs: 'tap' },
-  return: { run: differences.returnIsUnconfirmed },
-  'impersonated-transition': { run: differences.impersonationSparesEarlierLogins },
+  return: { run: differences.returnIsUnconfirmed, isSlow: true },
+  'impersonated-transition': { run: differences.impersonationSparesEarlierLogins, isSlow: true },
   'impersonation-address': { run: impersonations.onlyTheLastRecordGetsAddresses, needs: 'tap' },
-  'refused-impersonation': { run: impersonations.refusalEndsLaterRecords },
+  'refused-impersonation': { run: impersonations.refusalEndsLaterRecords, isSlow: true },
   'abandoned-impersonation': { run: impersonations.abandonedSessionIsEmptied },
-  'header-text': { run: differences.headersAreUtf8 },
+  'header-text': { run: differences.headersAreUtf8, isSlow: true },
   'two-applications': { run: devices.twoApplications },
   devices: { run: devices.listOfDevices },
   logout: { run: endings.logout },

@@ -4,10 +4,10 @@ import { until } from '../../../../test-kit/src/waiting.ts';
 import { PASSWORD, remembered, summaryOf } from '../app.ts';
 import { Browser, type Reply } from '../browser.ts';
 import type { Site } from '../site.ts';
+import { failing, handshakeCommands } from '../tap.ts';
 import { CONCURRENCY, thief } from './thief.ts';
 
 const RECOVERY_TIMEOUT_MS = 60_000;
-const handshakeCommands = ['AUTH', 'CLIENT', 'HELLO', 'SELECT'];
 
 /** Logs users in. `visit` requests a page for each, and resolves to the number of errors. `check` waits for the recovery. */
 async function bystanders(site: Site) {
@@ -74,7 +74,7 @@ export async function failedCommand(site: Site): Promise<string> {
     let count = 0;
     using watch = site.servers.tap.watch(
       ([name = '']) => !handshakeCommands.includes(name) && ++count === position,
-      true,
+      failing,
     );
     const { status } = await send().catch((error: Error) => {
       // A server aborts the body if a command fails after the headers were sent. The browser may have seen a success.

@@ -8,7 +8,7 @@ import { djangoCases } from './django-cases.ts';
 import { channelsCases } from './django-channels.ts';
 import { firstScreen } from './django-first-screen.ts';
 import { tenantCases } from './django-tenants.ts';
-import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
+import { installedIn, installPackage, python, pythonShop, removal } from './python.ts';
 import { apiCases } from './python-api.ts';
 
 const inFile =
@@ -130,7 +130,6 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
       inAccounts('rule-16', 'the hook for a deletion', 'pre_delete.connect(_on_delete, model)', 'pass'),
       inAccounts('own-reset', "the end of the request's own login", 'context.at_end(end_own)', 'pass'),
       inAccounts('token-password', 'the loading of its session', 'session.get(HASH_SESSION_KEY)', 'pass'),
-      ...coreRemovals,
     ],
   },
   'Django with cached_db': variant('cached_db', { CACHE_ALIAS: 'sessions' }),

@@ -14,7 +14,7 @@ import {
   singleSignOnForm,
 } from './flask-cases.ts';
 import { firstScreen, tenantsByBind } from './flask-first-screen.ts';
-import { coreRemovals, installedIn, installPackage, python, pythonShop, removal } from './python.ts';
+import { installedIn, installPackage, python, pythonShop, removal } from './python.ts';
 
 const inRequests = (name: string, what: string, from: string, to: string): Removal =>
   removal(name, what, '_flask/requests.py', from, to);
@@ -116,7 +116,6 @@ export const flaskVariants: Readonly<Record<string, Variant>> = {
         'if False:',
       ),
       removal('bind-tenants', "the tenant's database", '_flask/users.py', 'place_of_account(account))', '"")'),
-      ...coreRemovals,
     ],
   },
   'Flask with cookie sessions': {

@@ -5,7 +5,7 @@ import type { Variant } from '../cases/index.ts';
 import type { Instance, Removal, Settings } from '../framework.ts';
 import { laravelCases, laravelUrlCases } from './laravel-cases.ts';
 import { laravelTenantCases } from './laravel-tenant-cases.ts';
-import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage, sharedRemovals } from './php.ts';
+import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage } from './php.ts';
 
 /** Starts an ordinary application, with sessions in files, whose `.env` has only the first screen's lines. */
 async function firstScreen(
@@ -92,7 +92,6 @@ const users = 'laravel/src/GuardUsers.php';
 const settings = 'laravel/src/Settings.php';
 const core = 'logins/src/AcrossGuards.php';
 const removals: readonly Removal[] = [
-  ...sharedRemovals,
   removal('rule-1', 'the secret of a remembered login', [guard, '$this->guard->viaRemember() &&', 'false &&']),
   removal('rule-2', 'emptying a refused session', [guard, 'session()->invalidate();', '']),
   removal('rule-4', "avoiding Laravel's logout", [

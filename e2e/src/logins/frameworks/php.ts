@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { lintingPhp, type PhpSuite, stablePhp } from '../../applications/php-suites.ts';
 import { Program, runProgram } from '../../program.ts';
 import type { Origin, Removal } from '../framework.ts';
+import { type Driver, spawnDriver } from '../transcripts/driver.ts';
 import { inClone } from '../workspace.ts';
 
 type PhpFramework = 'laravel' | 'symfony';
@@ -87,57 +88,13 @@ export async function lintPhp(): Promise<void> {
   }
 }
 
+export async function phpDriver(): Promise<Driver | string> {
+  const words = [inClone('e2e/src/logins/programs/drivers/driver.php'), inClone(`${PHP_SOURCE}/logins`)];
+  return (await stablePhp.install()) ?? spawnDriver(stablePhp.php(...words));
+}
+
 export const removal = (name: Removal['case'], what: string, ...edits: Removal['edits']): Removal => ({
   case: name,
   what,
   edits,
 });
-
-const logins = 'logins/src/SessionLogins.php';
-const checks = 'logins/src/Checks.php';
-const calls = 'logins/src/DeviceCalls.php';
-const records = 'logins/src/Records.php';
-
-/** Both packages have these rules from `holdfast/logins`. */
-export const sharedRemovals: readonly Removal[] = [
-  removal('rule-1', 'keeping the record of a repeated login', [
-    logins,
-    '$this->suspended) : $this->held()',
-    '$this->suspended) : []',
-  ]),
-  removal('relogin', 'noticing an ended login at a logout', [logins, 'in_array(false, $existed, true)', 'false']),
-  removal('ended-request', 'a second check', [checks, '$this->withRequired($logins)', '[]']),
-  removal('rule-3', 'failing on an error', [logins, 'throw $error;', 'return false;']),
-  removal('rule-4', 'continuing a refused request', [
-    checks,
-    '$this->guarded($check))) {',
-    '$this->guarded($check))) { throw new \\Symfony\\Component\\HttpKernel\\Exception\\HttpException(401);',
-  ]),
-  removal('rule-5', 'the log of refusals', [checks, '$this->logger->warning(', 'strlen(']),
-  removal('rule-6', 'a new secret', [calls, '$this->records->renew($login)', '$login']),
-  removal('rule-6', 'stopping if the record is gone', [records, '$reply === 0 ? null : $renewed', '$renewed']),
-  removal('rule-6', 'recent authentication', [calls, '$this->isConfirmed() ? $login', 'true ? $login']),
-  removal('rule-7', "the administrator's record", [
-    checks,
-    '[...$this->withRequired($chain)]',
-    '[[$this, end($chain)]]',
-  ]),
-  removal('rule-7', 'a record outside the limit', [
-    logins,
-    'isImpersonation: $isImpersonation',
-    'isImpersonation: false',
-  ]),
-  removal('rule-10', 'cleaning headers', [records, 'self::cleaned($agent)', '(string) $agent']),
-  removal('rule-13', 'pending records', [records, "[$isMachine ? 'MACHINE' : 'PENDING']", '[]']),
-  removal('rule-11', 'refusing old logins', [
-    checks,
-    'fn () => $guard->exists(',
-    'fn () => $login->secret === null || $guard->exists(',
-  ]),
-  removal('impersonation-address', 'withholding the address', [
-    checks,
-    '$isLast ? $this->address() : null',
-    '$this->address()',
-  ]),
-  removal('refused-impersonation', 'ending the later records', [checks, '$this->endDependents($login, $chain);', '']),
-];

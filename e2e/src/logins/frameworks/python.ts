@@ -6,6 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { cache, install, PATH } from '../../applications/install.ts';
 import { Program } from '../../program.ts';
 import type { Framework, Removal, Workspace } from '../framework.ts';
+import { type Driver, spawnDriver } from '../transcripts/driver.ts';
+import { inClone } from '../workspace.ts';
 
 const SOURCE = 'integrations/python';
 const folder = fileURLToPath(new URL(`../../../../${SOURCE}`, import.meta.url));
@@ -51,51 +53,12 @@ export const python = {
   },
 } satisfies Partial<Framework>;
 
+export async function pythonDriver(): Promise<Driver | string> {
+  const command = ['python', '-B', inClone('e2e/src/logins/programs/drivers/driver.py')];
+  return (await python.install()) ?? spawnDriver(['env', `PATH=${PATH}`, `PYTHONPATH=${folder}/src`, ...command]);
+}
+
 /** @param file begins in the package's module */
 export function removal(name: Removal['case'], what: string, file: string, from: string, to: string): Removal {
   return { case: name, what, edits: [[`src/holdfast_logins/${file}`, from, to]] };
 }
-
-const inCore = (name: Removal['case'], what: string, from: string, to: string): Removal =>
-  removal(name, what, '_logins.py', from, to);
-
-export const coreRemovals: readonly Removal[] = [
-  inCore('rule-5', 'the log of a refusal', 'logger.info("Refused', 'logger.debug("Refused'),
-  inCore(
-    'rule-6',
-    'a new secret',
-    'is_allowed = ',
-    'if self.check(login):\n            return login\n        is_allowed = ',
-  ),
-  inCore('rule-6', 'recent authentication', 'authenticated_at > RECENT_S', 'authenticated_at > math.inf'),
-  inCore(
-    'rule-7',
-    "the administrator's record",
-    'found = self._records.check(checks)',
-    'found = self._records.check(checks[-1:])',
-  ),
-  inCore('refused-impersonation', 'the end of later records', 'if later := keys[', 'if later := [] and keys['),
-  inCore('rule-10', 'clean headers', 'agent = _clean(agent)', 'agent = agent or ""'),
-  inCore(
-    'rule-11',
-    'the transition record',
-    'if self.check(login, keeps_expiry=keeps_expiry, address=address):',
-    'if not login.secrets or self.check(login, keeps_expiry=keeps_expiry, address=address):',
-  ),
-  inCore(
-    'transition',
-    'its deletion at a logout',
-    'dict.fromkeys([transition, *keys])}',
-    'keys if key != transition} | {transition: True}',
-  ),
-  inCore('two-applications', 'the prefix in a list', 'rows(user.id, prefix)', 'rows(user.id, prefix[:4])'),
-  inCore('rule-13', 'PENDING', 'state="pending", ', ''),
-  inCore(
-    'rule-13',
-    'the end of a whole row',
-    'delete_all(keys, "other-device")\n                return',
-    'delete(key, "other-device")\n                return',
-  ),
-  inCore('rule-14', "the end of the other user's login", '            self.end(admitted, "replaced")\n', ''),
-  removal('odd-user', 'the type of an ID', '_login.py', 'not isinstance(value, str | int)', 'False'),
-];

@@ -5,6 +5,7 @@ import { newestRuby, oldestRuby, type RubySuite, stableRuby } from '../../applic
 import { Program } from '../../program.ts';
 import type { Variant } from '../cases/index.ts';
 import type { Workspace } from '../framework.ts';
+import { type Driver, spawnDriver } from '../transcripts/driver.ts';
 import { inClone } from '../workspace.ts';
 import { firstScreen, tenantsWithoutSetting } from './rails-application-cases.ts';
 import * as own from './rails-cases.ts';
@@ -49,6 +50,11 @@ async function lint(): Promise<void> {
     [stableRuby.ruby, '-Ilib', '-r./test/chains_test', '-r./test/accounts_test', 'test/logins_test.rb'],
   ])
     await new Program(command, { cwd: inClone(SOURCE), env: { ...process.env, LANG: 'C.UTF-8' } }).succeeded();
+}
+
+export async function rubyDriver(): Promise<Driver | string> {
+  const driver = inClone('e2e/src/logins/programs/drivers/driver.rb');
+  return (await stableRuby.install()) ?? spawnDriver([stableRuby.ruby, '-I', railsLibrary, driver]);
 }
 
 /** @param store is the block for the session store, or undefined for Rails' cookie store */

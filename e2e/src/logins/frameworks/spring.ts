@@ -11,6 +11,7 @@ import { parsePolicy } from '../../logouts/stores.ts';
 import { Program } from '../../program.ts';
 import type { Variant as Described } from '../cases/index.ts';
 import type { Framework, Instance, Settings, Workspace } from '../framework.ts';
+import { type Driver, spawnDriver } from '../transcripts/driver.ts';
 import { inClone } from '../workspace.ts';
 import { type Boot, boots, jvm, jvmFlags, mvn, redisAt } from './spring-boots.ts';
 import { springCases } from './spring-cases.ts';
@@ -84,6 +85,28 @@ export async function compileSpringShop(directory: string): Promise<void> {
   assert.equal(await installSpring(), undefined);
   const sources = [springProgram, join(dirname(springProgram), 'FailoverRoutes.java')];
   await new Program([...javac('classes'), ...sources], { cwd: directory }).succeeded();
+}
+
+/** Compiles the driver, with those of the starter's classes that it needs. */
+export async function javaDriver(): Promise<Driver | string> {
+  const reason = await installSpring();
+  if (reason !== undefined) return reason;
+  const directory = await temporaryDirectory();
+  const sources = [
+    '-sourcepath',
+    inClone(`${SOURCE}/src/main/java`),
+    inClone('e2e/src/logins/programs/drivers/Driver.java'),
+  ];
+  await new Program([...javac(directory.path), ...sources]).succeeded();
+  const archive = `-XX:SharedArchiveFile=${librariesOf(CURRENT)}.jsa`;
+  const driver = spawnDriver([...jvm, archive, ...classPath(CURRENT, directory.path), 'holdfast.logins.Driver']);
+  return {
+    ...driver,
+    async [Symbol.asyncDispose]() {
+      await driver[Symbol.asyncDispose]();
+      await directory[Symbol.asyncDispose]();
+    },
+  };
 }
 
 /** Runs Checkstyle, the compiler's warnings and the starter's own tests, on a copy. */

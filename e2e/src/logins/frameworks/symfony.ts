@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { newestPhp, type PhpSuite, stablePhp, symfony8Php } from '../../applications/php-suites.ts';
 import type { Variant } from '../cases/index.ts';
 import type { Removal } from '../framework.ts';
-import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage, sharedRemovals } from './php.ts';
+import { lintPhp, PHP_SOURCE, phpApplication, phpProgram, removal, requirePackage } from './php.ts';
 import * as accounts from './symfony-account-cases.ts';
 import * as own from './symfony-cases.ts';
 import * as firewalls from './symfony-firewall-cases.ts';
@@ -99,7 +99,6 @@ const doctrine = 'symfony/src/DoctrineAccounts.php';
 const session = 'symfony/src/ContextSession.php';
 const subscriber = 'symfony/src/LoginsSubscriber.php';
 const removals: readonly Removal[] = [
-  ...sharedRemovals,
   removal('rule-1', 'the secret of a remembered login', [subscriber, '$token instanceof RememberMeToken', 'false']),
   removal(
     'rule-2',
@@ -119,7 +118,7 @@ const removals: readonly Removal[] = [
   removal('unsaved-changes', "keeping the session's user", [changes, '$this->session->keepStoredToken();', '']),
   removal('renamed-account', 'comparing the IDs', [changes, '$this->ids->ofUser($user) !==', 'false &&']),
   removal('other-tenant', 'comparing the IDs', [changes, '$this->ids->ofUser($user) !==', 'false &&']),
-  removal('renamed-account', 'checking the earlier record', [changes, '!$this->records->check($old)', 'false']),
+  removal('renamed-account', 'checking the earlier record', [changes, 'callers: [[$this->records, $old]],', '']),
   removal('kept-session', 'emptying the session', [firewall, '$this->session->removeNotedEntries();', '']),
   removal('firewalls-abandoned', 'emptying the session', [firewall, '$this->session->removeNotedEntries();', '']),
   removal('firewalls-devices', 'the firewalls of one kind', [
