@@ -127,7 +127,7 @@ describe('the commands on devices', () => {
     await assert.rejects(endOthers(), /give the CALLER/);
     await assert.rejects(endOthers(...as('d1'), 'RENAME', key('d2'), key('d3')), /only the key of a CALLER/);
     await assert.rejects(endOthers(...as('d1'), 'RENAME', key('d1'), key('d2')), /the new key exists/);
-    await assert.rejects(endOthers(...Array.from({ length: 33 }, () => as('d1')).flat()), /over 32 times/);
+    await assert.rejects(endOthers(...Array.from({ length: 129 }, () => as('d1')).flat()), /over 128 times/);
     await assert.rejects(endOthers('CALLER', key('d1')), /syntax error/);
     assert.deepEqual(await left(), ['d1', 'd2']);
   });
