@@ -145,6 +145,7 @@ export async function failuresHaveNoUser(site: Site): Promise<void> {
   const phone = await first.logIn(ann, remembered);
   const assertNoUser = (reply: Reply, what: string): void => {
     assertError(reply, what);
+    assert.match(reply.body, /^\s*\{/, `the application's own error page must follow ${what}`);
     assert.equal(JSON.parse(reply.body).user ?? null, null, `the error page has a user after ${what}`);
   };
   {
