@@ -113,22 +113,6 @@ trait AcrossGuards
         }
     }
 
-    /**
-     * A new device without proof continues the same user's logins in the other guards. It is no more recently
-     * authenticated than they are, and ends if they have ended. Checking after the creation misses no deletion.
-     */
-    private function continueOthers(Login $new): void
-    {
-        foreach ($this->others() as $other) {
-            foreach ($other->held() as $login) {
-                $this->authenticatedAt = min($this->authenticatedAt, $other->authenticatedAt);
-                if (!$other->exists($login)) {
-                    $this->records->end($new, Reason::APPLICATION);
-                }
-            }
-        }
-    }
-
     /** Keeps the other guards' impersonations alive when a record of this guard has moved to a new secret. */
     private function replaceRequired(Login $old, Login $new): void
     {
@@ -148,12 +132,30 @@ trait AcrossGuards
     }
 
     /**
+     * @param array<SessionLogins> $guards
+     * @return list<array{Records, Login}> the logins on which the request depends in these guards
+     */
+    private static function callersIn(array $guards): array
+    {
+        $callersOf = fn (SessionLogins $guard) => $guard->callers($guard->held(), $guard->required);
+
+        return array_merge(...array_map($callersOf, array_values($guards)));
+    }
+
+    /** @return list<array{Records, Login}> like `withRequired`, with each guard's records */
+    private function callers(array $logins, array $required): array
+    {
+        return array_map(fn (array $one) => [$one[0]->records, $one[1]], [...$this->withRequired($logins, $required)]);
+    }
+
+    /**
      * @param list<Login> $logins of this guard
+     * @param array<string, list<Login>> $required
      * @return iterable<array{SessionLogins, Login}> the required logins and then these, each with its guard
      */
-    private function withRequired(array $logins): iterable
+    private function withRequired(array $logins, array $required): iterable
     {
-        foreach ($this->required as $name => $chain) {
+        foreach ($required as $name => $chain) {
             foreach ($chain as $login) {
                 yield [$this->others()[$name], $login];
             }

@@ -4,6 +4,8 @@ declare(strict_types=1);
 
 namespace Holdfast\Logins;
 
+use Symfony\Component\HttpKernel\Exception\HttpException;
+
 /** @internal The part of `SessionLogins` that admits or refuses a request. */
 trait Checks
 {
@@ -60,7 +62,7 @@ trait Checks
 
             return false;
         }
-        $logins = [...$this->withRequired($chain)];
+        $logins = [...$this->withRequired($chain, $this->required)];
         foreach ($logins as [$guard, $login]) {
             $check = fn () => $guard->exists($login, $login === end($chain));
             if (!($guard->checked["$login->place:{$login->id()}$login->user"] ??= $this->guarded($check))) {
@@ -77,23 +79,28 @@ trait Checks
         return true;
     }
 
-    /**
-     * Whether these records of the request, and those that they require, still exist. Otherwise the request is refused.
-     *
-     * @param list<Login> $logins
-     */
-    private function recheck(array $logins): bool
+    private function chainExists(): bool
     {
-        foreach ($this->withRequired($logins) as [$guard, $login]) {
-            if (!$guard->exists($login, $login === $this->last())) {
-                $this->endDependents($login, $this->chain);
-                $this->refuse($login);
+        $exists = fn (array $one) => $one[0]->exists($one[1]);
 
-                return false;
-            }
-        }
+        return !in_array(false, array_map($exists, [...$this->withRequired($this->chain, $this->required)]), true);
+    }
 
-        return true;
+    /**
+     * Refuses a request whose login has ended since its check.
+     *
+     * @param list<Login> $chain this guard's logins, which only credentials can now replace
+     */
+    private function refuseRunning(array $chain, ?Login $refused = null): void
+    {
+        $this->endImpersonations($chain);
+        $this->ended = $chain;
+        $this->refuse($refused ?? end($chain));
+    }
+
+    private static function hasEnded(): HttpException
+    {
+        return new HttpException(401, 'This login has ended.');
     }
 
     /** Only the last login gets the address, because an impersonation may be another person on the same browser. */

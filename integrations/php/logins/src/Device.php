@@ -11,8 +11,8 @@ final class Device
 {
     /**
      * @param string $id is no credential, so a page may show it
-     * @param 'device'|'impersonation'|'transition' $kind `transition` stands for all logins from before the package
-     * @param string $label such as `Firefox on Windows`
+     * @param 'device'|'impersonation'|'transition'|'token' $kind `transition` is all logins from before the package
+     * @param string $label such as `Firefox on Windows`, or a token's name
      * @param string $agent the `User-Agent` header of the login
      * @param bool $isPending the client has made no request since its login, as is usual for a script
      * @param bool $isMachine the application has marked the login as a machine's, so the limit does not count it
@@ -33,5 +33,15 @@ final class Device
         public readonly int $count = 1,
         public readonly array $addresses = [],
     ) {
+    }
+
+    /** @internal Reads a row of SESSION.DEVICES. */
+    public static function fromRow(array $row): self
+    {
+        [$id, $kind, $state, $isCurrent, $count, $created, $used, $label, $agent, $address, $addresses] = $row;
+        $time = fn (int $ms) => (new DateTimeImmutable())->setTimestamp(intdiv($ms, 1000));
+        $rest = [$isCurrent === 1, $state === 'pending', $state === 'machine', $count, $addresses];
+
+        return new self($id, $kind, $label, $agent, $address, $time($created), $time($used), ...$rest);
     }
 }

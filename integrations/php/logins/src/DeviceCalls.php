@@ -4,7 +4,6 @@ declare(strict_types=1);
 
 namespace Holdfast\Logins;
 
-use Closure;
 use Stringable;
 use Symfony\Component\HttpKernel\Exception\HttpException;
 
@@ -19,15 +18,13 @@ trait DeviceCalls
     {
         $user = $this->current()->owner();
 
-        return $this->listed(fn (SessionLogins $guard) => $guard->records->list($user, $guard->loginOf($user)));
+        return $this->records->list($user, $this->recordsAlike(), self::callersIn($this->guardsOf($user)));
     }
 
     /** @return list<Device> any user's devices, as for an administrator's page. It needs no request. */
     public function devicesOf(mixed $user): array
     {
-        $user = $this->identify($user);
-
-        return $this->listed(fn (SessionLogins $guard) => $guard->records->list($user));
+        return $this->records->list($this->identify($user), $this->recordsAlike());
     }
 
     /** Whether the user has authenticated in the last ten minutes, which `end` and `endOthers` require. */
@@ -51,21 +48,18 @@ trait DeviceCalls
      */
     public function end(string|Stringable $id): bool
     {
-        $id = (string) $id;
         $user = $this->confirmed()->owner();
-        if (!$this->recheck($this->chain)) {
-            throw new HttpException(401, 'This login has ended.');
-        }
-        $hasEnded = false;
-        foreach ($this->alike() as $guard) {
-            $own = $guard->loginOf($user);
-            $hasEnded = $guard->records->endDevice($user, $id, $own) || $hasEnded;
-            if ($id === $own?->id()) {
+        $guards = $this->guardsOf($user);
+        $count = $this->records->endDevice($user, (string) $id, $this->recordsAlike(), self::callersIn($guards));
+        foreach ($guards as $guard) {
+            if ($count === null) {
+                $guard->refuseRunning($guard->chain);
+            } elseif ((string) $id === $guard->last()->id()) {
                 $guard->forget();
             }
         }
 
-        return $hasEnded;
+        return ($count ?? throw self::hasEnded()) > 0;
     }
 
     /** Ends the other devices, and returns their number. This one gets new cookies, since a thief may have a copy. */
@@ -73,7 +67,7 @@ trait DeviceCalls
     {
         $this->confirmed();
 
-        return $this->renewAndEndOthers(Reason::OTHER_DEVICE) ?? throw new HttpException(401, 'This login has ended.');
+        return $this->renewAndEndOthers(Reason::OTHER_DEVICE) ?? throw self::hasEnded();
     }
 
     /** Ends all logins of any user, and returns their number. It needs no request. */
@@ -83,28 +77,35 @@ trait DeviceCalls
         $count = 0;
         foreach ($this->alike() as $guard) {
             // The request may log in again afterwards, unless somebody else had already ended its login.
-            $isOwn = $user->indexIn($guard->chain) !== null && $guard->recheck($guard->chain);
+            $isOwn = $user->indexIn($guard->chain) !== null;
+            $isLive = $isOwn && $guard->chainExists();
             $count += $guard->records->endAll($user, reason: $reason);
             if ($isOwn) {
-                $guard->forget();
+                $isLive ? $guard->forget() : $guard->refuseRunning($guard->chain);
             }
         }
 
         return $count;
     }
 
-    /** Returns null, and ends nothing, if this device's record is gone. It keeps its logins in the other guards. */
+    /** Keeps this device's logins in all guards. If one of them has ended, it refuses the request, and returns null. */
     protected function renewAndEndOthers(string $reason = Reason::PASSWORD_CHANGE): ?int
     {
         $user = $this->current()->owner();
-        $renewed = $this->renew();
-        if ($renewed === null) {
-            return null;
+        [$guards, $alike] = [$this->guardsOf($user), $this->recordsAlike()];
+        $callers = self::callersIn($guards);
+        $move = fn (SessionLogins $guard) => [$guard->records, $guard->last(), $guard->last()->withNewSecret()];
+        $moves = array_map($move, $guards);
+        $count = $this->records->endOthers($user, $alike, $callers, $moves, $reason);
+        foreach ($guards as $at => $guard) {
+            $count === null ? $guard->refuseRunning($guard->chain) : $guard->replaceLast($moves[$at][2]);
         }
-        $count = 0;
-        foreach ($this->alike() as $guard) {
-            $kept = $guard === $this ? $renewed : ($guard->loginOf($user) === null ? null : $guard->renew());
-            $count += $guard->records->endAll($user, $kept, $reason);
+        // The user can also be behind her own impersonation. That record has kept its secret, which a thief may have.
+        foreach ($count === null ? [] : $callers as [$records, $login]) {
+            $hasMoved = in_array($login->id(), array_map(fn (array $one) => $one[1]->id(), $moves), true);
+            if (!$hasMoved && $user->is($login->owner()) && in_array($records, $alike, true)) {
+                $count += (int) $records->end($login, $reason);
+            }
         }
 
         return $count;
@@ -118,36 +119,23 @@ trait DeviceCalls
         return $user->is($this->owner()) ? $this->last() : null;
     }
 
-    /** Moves the request's record to a new secret. Refuses the request, and returns null, if a record is gone. */
-    private function renew(): ?Login
+    /** @return list<SessionLogins> the guards of this kind in which the request is logged in as this user */
+    private function guardsOf(User $user): array
     {
-        $login = $this->last();
-        if (!$this->recheck(array_slice($this->chain, 0, -1))) {
-            return null;
-        }
-        $renewed = $this->records->renew($login);
-        if ($renewed === null) {
-            $this->refuse($login);
-
-            return null;
-        }
-        $this->chain = [...array_slice($this->chain, 0, -1), $renewed];
-        $this->save(true);
-        $this->replaceRequired($login, $renewed);
-
-        return $renewed;
+        return array_values(array_filter($this->alike(), fn (SessionLogins $one) => $one->loginOf($user) !== null));
     }
 
-    /**
-     * @param Closure(SessionLogins): list<Device> $list
-     * @return list<Device> oldest first
-     */
-    private function listed(Closure $list): array
+    /** @return list<Records> */
+    private function recordsAlike(): array
     {
-        $devices = array_merge(...array_map($list, $this->alike()));
-        usort($devices, fn (Device $left, Device $right) => $left->createdAt <=> $right->createdAt);
+        return array_map(fn (SessionLogins $guard) => $guard->records, $this->alike());
+    }
 
-        return $devices;
+    private function replaceLast(Login $renewed): void
+    {
+        [$login] = array_splice($this->chain, -1, 1, [$renewed]);
+        $this->save(true);
+        $this->replaceRequired($login, $renewed);
     }
 
     private function confirmed(): Login

@@ -16,8 +16,12 @@ final class LoginsException extends RuntimeException
     /** What clients and frameworks say about the network in exceptions of a general class. */
     private const NETWORK = '/connection (failed|refused|reset)|no connections|getaddrinfo|timed out|pipe|SSL|stream/i';
 
-    public function __construct(string $problem, public readonly bool $isNetworkError = false)
-    {
+    /** @param bool $isNoLogin the server has replied NOLOGIN, which `Records` keeps from the application */
+    public function __construct(
+        string $problem,
+        public readonly bool $isNetworkError = false,
+        public readonly bool $isNoLogin = false,
+    ) {
         parent::__construct("Holdfast: $problem");
     }
 
@@ -28,8 +32,9 @@ final class LoginsException extends RuntimeException
         $error = trim((string) preg_replace($secrets, '', $cause->getMessage()));
 
         return match (true) {
+            str_starts_with($error, 'NOLOGIN') => new self('this login has ended.', isNoLogin: true),
             (bool) preg_match('/unknown command|ERR syntax error/i', $error) => new self(
-                'the server does not know these commands. Upgrade the proxy, or correct a URL that leads to Redis.',
+                'the server lacks a command. Upgrade the proxies first, or correct a URL that leads to Redis.',
             ),
             (bool) preg_match('/WRONGPASS|NOAUTH/', $error) =>
                 new self('the token was refused. Use one from `holdfast token create NAME --role app`.'),

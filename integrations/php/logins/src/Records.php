@@ -6,7 +6,12 @@ namespace Holdfast\Logins;
 
 use Closure;
 
-/** The keys and commands of Holdfast's specification of login records. All durations are in seconds. */
+/**
+ * The keys and commands of Holdfast's specification of login records. All durations are in seconds.
+ *
+ * `$guards` lists the `Records` of all guards with the same users. `$callers` lists the request's own logins as pairs
+ * of `Records` and `Login`. If one of them has ended, a method that writes changes nothing, and returns null.
+ */
 final class Records
 {
     private const HEADER_LENGTH_MAX = 256;
@@ -66,7 +71,8 @@ final class Records
         ?string $address,
         bool $isMachine = false,
         ?Closure $account = null,
-    ): Login {
+        array $callers = [],
+    ): ?Login {
         $login = $login->withNewSecret();
         $address = $this->keepsAddresses ? $address : null;
         $details = ['agent' => self::cleaned($agent), 'address' => self::cleaned($address)];
@@ -80,9 +86,8 @@ final class Records
         }
         $state = $login->isImpersonation ? [] : [$isMachine ? 'MACHINE' : 'PENDING'];
         array_push($words, 'AGENT', $details['agent'], ...$this->addressWords($login, $address), ...$state);
-        $this->send('SESSION.CREATE', ...$words);
 
-        return $login;
+        return $this->sendAs($callers, 'SESSION.CREATE', ...$words) === null ? null : $login;
     }
 
     /** @param ?int $ttl replaces the record's TTL. Without it, the check makes a pending login a device. */
@@ -126,22 +131,12 @@ final class Records
         $this->sendAll($commands);
     }
 
-    /** Moves the record to a new secret. Returns null if it is gone. */
-    public function renew(Login $login): ?Login
+    /** @return list<Device> oldest first */
+    public function list(User $user, array $guards, array $callers = []): array
     {
-        $renewed = $login->withNewSecret();
-        $reply = $this->send('SESSION.RENAME', $this->key($login), $this->key($renewed), $login->user);
+        $rows = $this->sendAs($callers, 'SESSION.DEVICES', $user->id, ...self::prefixWords($user, $guards));
 
-        return $reply === 0 ? null : $renewed;
-    }
-
-    /**
-     * @param ?Login $current the request's own login
-     * @return list<Device>
-     */
-    public function list(User|string $user, ?Login $current = null): array
-    {
-        return $this->listOf(User::from($user), $current)->devices();
+        return array_map(Device::fromRow(...), $rows);
     }
 
     /** Ends the login and its user's earlier logins. Returns false if somebody else had already ended it. */
@@ -156,21 +151,30 @@ final class Records
     /** Deletes this record alone, and returns whether it existed. */
     public function end(Login $login, string $reason): bool
     {
-        return $this->delete($login->place, [$login->id()], $reason);
+        return $this->send('SESSION.END', $this->key($login), 'REASON', $reason) > 0;
     }
 
-    /** Ends every record that the device stands for in the list, and returns whether the user had this device. */
-    public function endDevice(User $user, string $id, ?Login $current = null): bool
+    /** Ends the records of a row in the list, and returns their number. */
+    public function endDevice(User $user, string $id, array $guards, array $callers = []): ?int
     {
-        if (!preg_match('/^[dit][0-9a-f]{31}$/D', $id)) {
-            return false;
-        }
-        $hadTransition = $this->end($user->earlierLogin(), Reason::OTHER_DEVICE);
-        if ($id === $user->earlierLogin()->id()) {
-            return $hadTransition;
+        $options = [...self::prefixWords($user, $guards), 'REASON', Reason::OTHER_DEVICE];
+
+        return $this->sendAs($callers, 'SESSION.ENDDEVICE', $user->id, $id, ...$options);
+    }
+
+    /**
+     * Moves some callers to new secrets, ends the user's records that are no callers, and returns their number.
+     *
+     * @param list<array{self, Login, Login}> $moves each caller that moves, followed by its new login
+     */
+    public function endOthers(User $user, array $guards, array $callers, array $moves, string $reason): ?int
+    {
+        $options = self::prefixWords($user, $guards);
+        foreach ($moves as [$records, $old, $new]) {
+            array_push($options, 'RENAME', $records->key($old), $records->key($new));
         }
 
-        return $this->delete($user->place, $this->listOf($user, $current)->idsWith($id), Reason::OTHER_DEVICE);
+        return $this->sendAs($callers, 'SESSION.ENDOTHERS', $user->id, ...$options, ...['REASON', $reason]);
     }
 
     public function endAll(User|string $user, ?Login $except = null, string $reason = Reason::APPLICATION): int
@@ -239,21 +243,16 @@ final class Records
         return $count;
     }
 
-    private function listOf(User $user, ?Login $current): DeviceList
+    private function sendAs(array $callers, string|int ...$words): mixed
     {
-        $keys = $this->keys($user->place);
-        $rows = $this->send('SESSION.LIST', $user->id, 'PREFIX', $keys, 'WITHVALUES', 'WITHSTATE', 'WITHADDRESSES');
-
-        return new DeviceList($rows, $keys, $current?->id());
-    }
-
-    /** @param list<string> $ids */
-    private function delete(string $place, array $ids, string $reason): bool
-    {
-        // A cluster client cannot delete keys of several slots with one command.
-        $end = fn (string $id) => ['SESSION.END', $this->keys($place) . $id, 'REASON', $reason];
-
-        return array_sum($this->sendAll(array_map($end, $ids))) > 0;
+        foreach ($callers as [$records, $login]) {
+            array_push($words, 'CALLER', $records->key($login), $login->user);
+        }
+        try {
+            return $this->send(...$words);
+        } catch (LoginsException $error) {
+            return $error->isNoLogin ? null : throw $error;
+        }
     }
 
     private function send(string|int ...$words): mixed
@@ -304,6 +303,12 @@ final class Records
     private function addressWords(Login $login, ?string $address): array
     {
         return $this->keepsAddresses && $login->secret !== null && $address ? ['ADDRESS', $address] : [];
+    }
+
+    /** @return list<string> */
+    private static function prefixWords(User $user, array $guards): array
+    {
+        return array_merge(...array_map(fn (self $records) => ['PREFIX', $records->keys($user->place)], $guards));
     }
 
     private static function cleaned(?string $header): string

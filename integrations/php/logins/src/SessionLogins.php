@@ -19,6 +19,8 @@ abstract class SessionLogins
 
     protected const CONFIRMATION_SECONDS = 600;
 
+    /** @internal It may have been a guest's, and `markAsAuthenticated` may yet follow the login that replaces it. */
+    public bool $hasDeletedAccount = false;
     /** @var list<Login> the device's own login, followed by any impersonations. All of their records must exist. */
     protected array $chain = [];
     protected int $authenticatedAt = 0;
@@ -121,8 +123,8 @@ abstract class SessionLogins
         if ($ttl <= $this->coveredTtl || ($this->chain[0]->secret ?? null) === null) {
             return;
         }
-        foreach ($this->withRequired($this->chain) as [$guard, $login]) {
-            $this->guarded(fn () => $guard->records->lengthen($login, $ttl));
+        foreach (self::callersIn([$this]) as [$records, $login]) {
+            $this->guarded(fn () => $records->lengthen($login, $ttl));
         }
         $this->coveredTtl = $ttl;
         $this->save(false);
@@ -152,6 +154,9 @@ abstract class SessionLogins
         $kept = $isNew ? ($isAuthenticated ? [] : $chain) : array_slice($chain, 0, $at + 1);
         $required = $isNew && !$isAuthenticated ? $this->requiredFor($user) : $this->required;
         $isImpersonation = $isNew && !$isAuthenticated && ($kept !== [] || $required !== []);
+        // A new device without proof continues its user's logins in the other guards, and is no more recent than they.
+        $continued = $isNew && !$isAuthenticated && !$isImpersonation ? $this->others() : [];
+        $continued = array_filter($continued, fn (self $other) => $other->held() !== []);
         $longest = max($ttl, $rememberedFor ?? 0);
 
         $reason = $isNew ? Reason::REPLACED : Reason::IMPERSONATION_END;
@@ -160,7 +165,9 @@ abstract class SessionLogins
         }
         if ($isNew) {
             $login = new Login($user->id, isImpersonation: $isImpersonation, place: $user->place);
-            $kept[] = $this->create($login, $isImpersonation ? $ttl : $longest, $account);
+            $isDependent = $isImpersonation && !$this->hasDeletedAccount;
+            $callers = $isDependent ? $this->callers($kept, $required) : self::callersIn($continued);
+            $kept[] = $this->create($login, $isImpersonation ? $ttl : $longest, $account, $callers);
         } elseif ($rememberedFor !== null && $kept[0]->secret !== null && !$kept[0]->isImpersonation) {
             $this->guarded(fn () => $this->records->check($kept[0], $longest));
             $this->createdFor = $this->createdFor === null ? null : $longest;
@@ -171,8 +178,8 @@ abstract class SessionLogins
         } elseif ($kept !== $this->chain) {
             $this->authenticatedAt = 0;
         }
-        if ($isNew && !$isAuthenticated && !$isImpersonation) {
-            $this->guarded(fn () => $this->continueOthers($kept[0]));
+        foreach ($continued as $other) {
+            $this->authenticatedAt = min($this->authenticatedAt, $other->authenticatedAt);
         }
         $this->coveredTtl = $isNew && count($kept) === 1 ? $ttl : $this->coveredTtl;
         $this->required = end($kept)->isImpersonation ? $required : [];
@@ -265,13 +272,18 @@ abstract class SessionLogins
         }
     }
 
-    private function create(Login $login, int $ttl, ?Closure $account): Login
+    /** @param list<array{Records, Login}> $callers if one of them has ended, the request is refused */
+    private function create(Login $login, int $ttl, ?Closure $account, array $callers): Login
     {
         [$agent, $address] = [$this->request()->headers->get('User-Agent'), $this->address()];
         $this->createdFor = $login->isImpersonation ? $this->createdFor : $ttl;
-        $create = fn () => $this->records->create($login, $ttl, $agent, $address, $this->isMachine, $account);
+        $create = fn () => $this->records->create($login, $ttl, $agent, $address, $this->isMachine, $account, $callers);
+        $created = $this->guarded($create);
+        if ($created === null) {
+            $this->refuseRunning($this->held(), end($callers)[1]);
+        }
 
-        return $this->guarded($create);
+        return $created ?? throw self::hasEnded();
     }
 
     /** A login without proof, in any guard, as a user behind the request's impersonation is the return from it. */

@@ -4,7 +4,6 @@ declare(strict_types=1);
 
 namespace Holdfast\Logins;
 
-use Closure;
 use Psr\Log\LoggerInterface;
 
 /** Runs the commands of `Records` in this process. It admits every login that it has not ended itself. */
@@ -12,10 +11,13 @@ final class StandIn implements Connection
 {
     public const URL = 'memory://';
 
-    /** A user's pending logins and machines together. */
-    private const NON_DEVICES_MAX = 100;
+    /** How many words follow these commands and options. Any other takes one. */
+    private const WORDS = [
+        'SESSION.CREATE' => 3, 'SESSION.CHECK' => 2, 'SESSION.ENDDEVICE' => 2,
+        'CALLER' => 2, 'RENAME' => 2, 'PENDING' => 0, 'MACHINE' => 0, 'KEEPTTL' => 0,
+    ];
+    private const KINDS = ['t' => 'transition', 'i' => 'impersonation'];
     private const ADDRESSES_MAX = 3;
-    private const ADDRESS_INTERVAL_MS = 60_000;
 
     /** @var array<string, array<string, mixed>> what `record` returns, in the order of their last use */
     private array $records = [];
@@ -36,20 +38,30 @@ final class StandIn implements Connection
         return array_map(fn (array $words) => $this->run(...$words), $commands);
     }
 
-    private function run(string $command, string $first, string $second = '', string ...$rest): mixed
+    private function run(string $command, string ...$words): mixed
     {
         $this->end(...array_keys(array_filter($this->records, fn (array $record) => $record['ends'] <= self::now())));
-        // The options come in pairs, except for a last word such as PENDING.
-        $options = array_column(array_chunk(array_slice($rest, 1), 2), 1, 0);
-        $state = count($rest) % 2 === 0 ? strtolower((string) end($rest)) : null;
+        [$first, $second, $value] = array_splice($words, 0, self::WORDS[$command] ?? 1) + ['', '', ''];
+        $options = ['CALLER' => [], 'RENAME' => []];
+        while (($name = array_shift($words)) !== null) {
+            $values = array_splice($words, 0, self::WORDS[$name] ?? 1);
+            $options[$name][] = count($values) === 1 ? $values[0] : $values;
+        }
+        foreach ($command === 'SESSION.DEVICES' ? [] : $options['CALLER'] as [$key, $user]) {
+            $this->admit($key, $user) || throw new LoginsException('this login has ended.', isNoLogin: true);
+        }
 
         return match ($command) {
-            'SESSION.CREATE' => $this->create($first, $second, $rest[0], $options, $state),
-            'SESSION.CHECK' => $this->check($first, $second, $rest),
-            'SESSION.RENAME' => $this->rename($first, $second, $rest[0]),
-            'SESSION.LIST' => $this->rows($first, $rest[0]),
-            'SESSION.DELUSER' => $this->endUser($first, $rest[0], $options['EXCEPT'] ?? ''),
+            'SESSION.CREATE' => $this->create($first, $second, $value, $options),
+            'SESSION.CHECK' => $this->check($first, $second, $options),
+            'SESSION.DEVICES' => array_map(fn ($keys) => $this->row($keys, $options), $this->rows($first, $options)),
+            'SESSION.ENDDEVICE' => $this->endDevice($first, $second, $options),
+            'SESSION.ENDOTHERS', 'SESSION.DELUSER' => $this->endUser($first, $options),
             'SESSION.END' => $this->end($first),
+            'SESSION.LIST' => array_map(
+                fn (string $key) => [$key, $this->records[$key]['created'], $this->records[$key]['used']],
+                array_keys($this->matching($first, $options)),
+            ),
             // Only the lifetime ends a record here.
             'PTTL' => PHP_INT_MAX,
             // The transition's marker, which the stand-in does not need.
@@ -57,105 +69,103 @@ final class StandIn implements Connection
         };
     }
 
-    /** @param array<string, string> $options */
-    private function create(string $key, string $user, string $value, array $options, ?string $state): string
+    private function create(string $key, string $user, string $value, array $options): string
     {
         $this->logger?->warning('Holdfast: the URL is memory://, so this login is not protected.');
-        if ($state !== null) {
-            $others = $this->matching($user, substr($key, 0, -31), fn (array $other) => $other['state'] !== null);
-            $isAlike = fn (array $other) => $other['options']['AGENT'] === $options['AGENT'];
-            $this->evict($others, self::NON_DEVICES_MAX - 1, $isAlike);
-        }
-        $this->records[$key] = $this->record($user, $value, $options, $state);
+        $this->records[$key] = $this->record($user, $value, $options);
 
         return 'OK';
     }
 
-    /** @param ?list<string> $words the options of SESSION.CHECK. Null if another command looks for the record. */
-    private function check(string $key, string $user, ?array $words = null): int
+    private function admit(string $key, string $user): bool
     {
         $record = $this->records[$key] ?? $this->record($user);
-        $hasSecret = !preg_match('/login:t[0-9a-f]{31}$/', $key);
-        if (($hasSecret && isset($this->ended[$key])) || $record['user'] !== $user) {
-            return 0;
+        if ((isset($this->ended[$key]) && self::kindOf($key) !== 'transition') || $record['user'] !== $user) {
+            return false;
         }
         unset($this->records[$key]);
         $this->records[$key] = [...$record, 'used' => self::now()];
-        if ($hasSecret && in_array('ADDRESS', $words ?? [], true)) {
-            $this->noteAddress($key, end($words));
+
+        return true;
+    }
+
+    private function check(string $key, string $user, array $options): int
+    {
+        if (!$this->admit($key, $user)) {
+            return 0;
         }
-        if ($words !== null && !in_array('PX', $words, true) && $record['state'] === 'pending') {
+        $addresses = array_unique([...$options['ADDRESS'] ?? [], ...$this->records[$key]['addresses']]);
+        $this->records[$key]['addresses'] = array_slice($addresses, 0, self::ADDRESSES_MAX);
+        if (!isset($options['PX']) && $this->records[$key]['state'] === 'pending') {
             $this->promote($key);
         }
 
         return 1;
     }
 
-    private function noteAddress(string $key, string $address): void
-    {
-        $record = &$this->records[$key];
-        $isDue = self::now() - ($record['noted'] ?? 0) >= self::ADDRESS_INTERVAL_MS;
-        if ($isDue && filter_var($address, FILTER_VALIDATE_IP) && !in_array($address, $record['addresses'], true)) {
-            $record['addresses'] = array_slice([$address, ...$record['addresses']], 0, self::ADDRESSES_MAX);
-            $record['noted'] = self::now();
-        }
-    }
-
-    /** Makes a pending login a device. Its limit counts the devices and the older pending logins. */
+    /** Makes a pending login a device. Its limit evicts the older pending logins, and then the least recently used. */
     private function promote(string $key): void
     {
         ['user' => $user, 'number' => $number, 'options' => $options] = $this->records[$key];
         if (isset($options['LIMIT'])) {
-            $counted = $this->matching($user, $options['PREFIX'], fn (array $other) =>
-                $other['state'] === null || ($other['state'] === 'pending' && $other['number'] < $number));
-            $this->evict($counted, $options['LIMIT'] - 1, fn (array $other) => $other['state'] === 'pending');
+            $all = $this->matching($user, $options);
+            $older = array_filter($all, fn (array $one) => $one['state'] === 'pending' && $one['number'] < $number);
+            $keys = array_keys($older + array_filter($all, fn (array $one) => $one['state'] === ''));
+            $this->end(...array_slice(array_reverse($keys), $options['LIMIT'][0] - 1));
         }
-        $this->records[$key]['state'] = null;
+        $this->records[$key]['state'] = '';
     }
 
-    /**
-     * Among the records that go first, and among the others, the least recently used one is the first to go.
-     *
-     * @param array<string, array<string, mixed>> $records
-     */
-    private function evict(array $records, int $kept, Closure $goesFirst): void
+    /** @return list<list<string>> the keys of each row of devices, all oldest first */
+    private function rows(string $user, array $options): array
     {
-        $keys = array_keys(array_filter($records, $goesFirst) + $records);
-        $this->end(...array_slice($keys, 0, max(0, count($keys) - $kept)));
-    }
-
-    private function rename(string $key, string $newKey, string $user): int
-    {
-        if ($this->check($key, $user) === 0) {
-            return 0;
-        }
-        $this->records[$newKey] = $this->records[$key];
-
-        return $this->end($key);
-    }
-
-    /** @return list<list<mixed>> oldest first */
-    private function rows(string $user, string $prefix): array
-    {
-        $records = $this->matching($user, $prefix);
+        [$records, $rows] = [$this->matching($user, $options), []];
         uasort($records, fn (array $left, array $right) => $left['number'] <=> $right['number']);
-        $row = fn (string $key, array $record) =>
-            [$key, $record['created'], $record['used'], $record['value'], null, $record['state'], $record['addresses']];
+        foreach ($records as $key => ['state' => $state, 'value' => $value]) {
+            $name = $state === '' || in_array([$key, $user], $options['CALLER'], true) ? $key : $state . $value;
+            $rows = [...array_diff_key($rows, [$name => true]), $name => [...$rows[$name] ?? [], $key]];
+        }
 
-        return array_map($row, array_keys($records), $records);
+        return array_values($rows);
     }
 
-    /** @return array<string, array<string, mixed>> */
-    private function matching(string $user, string $prefix, ?Closure $isWanted = null): array
+    /** @param list<string> $keys */
+    private function row(array $keys, array $options): array
     {
-        $matches = fn (array $record, string $key) => $record['user'] === $user && str_starts_with($key, $prefix);
+        $one = $this->records[$key = end($keys)];
+        ['agent' => $agent, 'address' => $address] = json_decode($one['value'], true);
+        $isCurrent = (int) in_array($key, array_column($options['CALLER'], 0), true);
+        $rest = [count($keys), $one['created'], $one['used'], '', $agent, $address, $one['addresses']];
 
-        return array_filter(array_filter($this->records, $matches, ARRAY_FILTER_USE_BOTH), $isWanted);
+        return [substr($key, -32), self::kindOf($key), $one['state'], $isCurrent, ...$rest];
     }
 
-    private function endUser(string $user, string $prefix, string $except): int
+    private function endDevice(string $user, string $id, array $options): int
     {
-        return $this->end(...array_diff(array_keys($this->matching($user, $prefix)), [$except]));
+        $hasId = fn (array $keys) => array_filter($keys, fn (string $key) => substr($key, -32) === $id);
+
+        return $this->end(...array_merge(...array_filter($this->rows($user, $options), $hasId)));
+    }
+
+    private function endUser(string $user, array $options): int
+    {
+        $kept = [...$options['EXCEPT'] ?? [], ...array_column($options['CALLER'], 0)];
+        $count = $this->end(...array_diff(array_keys($this->matching($user, $options)), $kept));
+        foreach ($options['RENAME'] as [$key, $newKey]) {
+            $this->records[$newKey] = $this->records[$key];
+            $this->end($key);
+        }
+
+        return $count;
+    }
+
+    /** @return array<string, array<string, mixed>> the user's records under any PREFIX */
+    private function matching(string $user, array $options): array
+    {
+        $matches = fn (array $record, string $key) => $record['user'] === $user
+            && array_filter($options['PREFIX'], fn (string $prefix) => str_starts_with($key, $prefix));
+
+        return array_filter($this->records, $matches, ARRAY_FILTER_USE_BOTH);
     }
 
     private function end(string ...$keys): int
@@ -169,18 +179,19 @@ final class StandIn implements Connection
         return $before - count($this->records);
     }
 
-    /**
-     * @param array<string, string> $options
-     * @param null|'pending'|'machine' $state
-     * @return array<string, mixed>
-     */
-    private function record(string $user, string $value = '{}', array $options = [], ?string $state = null): array
+    private function record(string $user, string $value = '{"agent":"","address":""}', array $options = []): array
     {
         $created = $used = self::now();
-        [$number, $ends] = [++$this->created, $created + ($options['LIFETIME'] ?? INF)];
-        $addresses = array_filter([filter_var($options['ADDRESS'] ?? '', FILTER_VALIDATE_IP)]);
+        [$number, $ends] = [++$this->created, $created + ($options['LIFETIME'][0] ?? INF)];
+        $state = isset($options['PENDING']) ? 'pending' : (isset($options['MACHINE']) ? 'machine' : '');
+        $addresses = $options['ADDRESS'] ?? [];
 
         return compact('user', 'value', 'options', 'state', 'number', 'created', 'used', 'ends', 'addresses');
+    }
+
+    private static function kindOf(string $key): string
+    {
+        return self::KINDS[substr($key, -32, 1)] ?? 'device';
     }
 
     /** In milliseconds. */

@@ -116,7 +116,7 @@ trait AccountChanges
         return $this->user() === $id;
     }
 
-    /** A record cannot change its user, so a new one replaces it. Checking after the creation misses no deletion. */
+    /** A record cannot change its user, so a new one replaces it, unless the login has ended. */
     private function moveTo(string $id): void
     {
         [$old, $request] = [$this->last(), $this->request()];
@@ -127,15 +127,13 @@ trait AccountChanges
                 $request->headers->get('User-Agent'),
                 $this->address(),
                 account: fn () => $this->account,
+                callers: [[$this->records, $old]],
             );
-            if (!$this->records->check($old)) {
-                $this->records->end($new, Reason::APPLICATION);
-
-                return;
+            if ($new !== null) {
+                $this->chain = [...array_slice($this->chain, 0, -1), $new];
+                $this->credentials = $this->credentials->withId($id);
+                $this->save(true);
             }
-            $this->chain = [...array_slice($this->chain, 0, -1), $new];
-            $this->credentials = $this->credentials->withId($id);
-            $this->save(true);
         };
         $this->guarded(fn () => LoginCookie::withRememberMe($request, $move));
     }

@@ -101,6 +101,7 @@ final class Logins implements ResetInterface
         $logins = $this;
         if ($this->hasResponded || $after === null) {
             ($logins = clone $this)->reset();
+            array_map(fn (FirewallLogins $own) => $own->hasDeletedAccount = true, $this->contexts);
         }
         $contexts = $this->contextsOf($change->user, $change->manager);
         while (($context = array_shift($contexts)) !== null) {

@@ -108,9 +108,30 @@ class GuardsTest extends ShopTestCase
         })->middleware('web');
         foreach (['', '?out=1'] as $query) {
             $this->visit('desk', '/login/ann?password=secret&guard=admin');
-            $this->visit('desk', "/move/to/web$query")->assertOk();
+            $this->visit('desk', "/move/to/web$query")->assertUnauthorized();
             $this->assertSame([null, null], $this->usersOf('desk'));
         }
+    }
+
+    public function testEndedAdministratorOfAnotherGuardCreatesNoRecord(): void
+    {
+        Route::get('/become/ann/late', function () {
+            app(Holdfast\Laravel\Guards::class)->records('admin')->endAll('1');
+            auth('web')->loginUsingId(1, true);
+        })->middleware('web');
+        $this->visit('desk', '/login/root?password=secret&guard=admin');
+        $this->visit('desk', '/become/ann/late')->assertUnauthorized();
+        $this->assertSame([[], [null, null]], [Logins::devicesOf(User::find(1)), $this->usersOf('desk')]);
+    }
+
+    public function testEndingOthersSparesNoRecordBehindTheUsersOwnImpersonation(): void
+    {
+        config(['auth.guards.admin.provider' => 'users']);
+        User::open(2, 'bob');
+        Route::get('/become/in/{guard}/{id}', fn ($guard, $id) => [auth($guard)->loginUsingId((int) $id)])->middleware('web');
+        $this->visit('desk', '/login/ann?password=secret&guard=admin');
+        foreach (['/become/in/admin/2', '/become/in/web/1', '/confirm', '/others'] as $path) $this->visit('desk', $path)->assertOk();
+        $this->assertSame(['impersonation'], array_column(Logins::devicesOf(1), 'kind'));
     }
 
     public function testLoginInAGuardOfTheSameUsersConfirmsNoPassword(): void

@@ -143,12 +143,18 @@ class PasswordsTest extends ShopTestCase
         }
     }
 
+    private static function endElsewhere(string $id): void
+    {
+        $records = app(Holdfast\Laravel\Guards::class)->records('web');
+        $records->endDevice(new Holdfast\Logins\User('1'), $id, [$records]);
+    }
+
     public function testPasswordChangeAfterTheRequestsOwnLoginHasEnded(): void
     {
         Route::get('/end/and/change', function () {
             $user = Auth::user();
             $own = collect(Logins::devices())->firstWhere('isCurrent')->id;
-            request('elsewhere') ? app(Holdfast\Laravel\Guards::class)->records('web')->endDevice(new Holdfast\Logins\User('1'), $own) : Logins::end($own);
+            request('elsewhere') ? self::endElsewhere($own) : Logins::end($own);
             $user->update(['password' => bcrypt('secret')]);
         })->middleware('web');
         foreach (['', '?elsewhere=1'] as $query) {
@@ -162,7 +168,7 @@ class PasswordsTest extends ShopTestCase
     {
         Route::get('/change/and/end/others', function () {
             $own = collect(Logins::devices())->firstWhere('isCurrent')->id;
-            app(Holdfast\Laravel\Guards::class)->records('web')->endDevice(new Holdfast\Logins\User('1'), $own);
+            self::endElsewhere($own);
             if (request('change')) Auth::user()->update(['password' => bcrypt('secret')]);
             Auth::logoutOtherDevices('secret');
         })->middleware('web');

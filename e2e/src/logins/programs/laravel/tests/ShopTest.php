@@ -69,10 +69,10 @@ class ShopTest extends ShopTestCase
     {
         $standIn = new Holdfast\Logins\StandIn(false, null);
         foreach (['first' => [], 'second' => [], 'brief' => ['LIFETIME', '1']] as $key => $options) {
-            $standIn->send(['SESSION.CREATE', $key, 'ann', '{}', 'PX', '60000', ...$options]);
+            $standIn->send(['SESSION.CREATE', $key, 'ann', '{"agent":"","address":""}', 'PX', '60000', ...$options]);
             usleep(2000);
         }
-        [$first, $brief, $rows] = $standIn->send(['SESSION.CHECK', 'first', 'ann'], ['SESSION.CHECK', 'brief', 'ann'], ['SESSION.LIST', 'ann', 'PREFIX', '']);
+        [$first, $brief, $rows] = $standIn->send(['SESSION.CHECK', 'first', 'ann'], ['SESSION.CHECK', 'brief', 'ann'], ['SESSION.DEVICES', 'ann', 'PREFIX', '']);
         $this->assertSame([1, 0, ['first', 'second']], [$first, $brief, array_column($rows, 0)]);
     }
 
@@ -87,10 +87,10 @@ class ShopTest extends ShopTestCase
         foreach (['/login/ann?password=secret', '/'] as $path) $this->visit('laptop', $path);
         $this->visit('phone', '/log/in/and/end', ['HTTP_USER_AGENT' => 'Phone'])->assertOk();
         foreach (['/machine/ann', '/'] as $path) $this->visit('renderer', $path, ['HTTP_USER_AGENT' => 'Renderer']);
-        foreach (range(1, 101) as $number) $this->visit("script$number", '/login/ann?password=secret');
-        $this->assertSame([[false, false, 1], [true, false, 1], [false, true, 1], [true, false, 98]], $rows());
+        foreach (range(1, 5) as $number) $this->visit("script$number", '/login/ann?password=secret');
+        $this->assertSame([[false, false, 1], [true, false, 1], [false, true, 1], [true, false, 5]], $rows());
         $this->visit('laptop', '/end/' . Logins::devicesOf(1)[3]->id)->assertOk();
-        $users = array_map(fn ($browser) => $this->visit($browser, '/')['user'], ['script50', 'phone', 'laptop', 'renderer']);
+        $users = array_map(fn ($browser) => $this->visit($browser, '/')['user'], ['script3', 'phone', 'laptop', 'renderer']);
         $this->assertSame([null, 'ann', null, 'ann'], $users);
     }
 
