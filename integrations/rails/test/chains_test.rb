@@ -68,6 +68,25 @@ class ChainsTest < ActionDispatch::IntegrationTest
     assert_includes letters, 'd'
   end
 
+  test "a deleted administrator's running request begins no impersonation" do
+    log_in :admin
+    assert_equal 401, post('/become', params: { late: 1 })
+    assert_equal ['', '', [nil, nil, nil]], [letters, letters('holdfast-impersonator:admin:1'), users]
+  end
+
+  test "a request that has ended its user's logins may log in another user, and then say that she is authenticated" do
+    log_in :user
+    post '/become', params: { id: 2, merge: 1 }
+    assert_equal [[2, nil, nil], 'd'], [users, letters(2)]
+  end
+
+  test "ending the other devices spares no record behind the user's own impersonation" do
+    log_in :seller
+    [{ id: 2, scope: :seller }, { id: 1 }].each { |params| post '/become', params: }
+    post '/others', params: { confirm: 1 }
+    assert_equal 'i', letters
+  end
+
   test 'the same account in two scopes is no impersonation' do
     log_in :user
     post '/become', params: { scope: :seller }

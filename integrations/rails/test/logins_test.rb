@@ -84,21 +84,18 @@ class LoginsTest < ActionDispatch::IntegrationTest
       call = ->(agent, **params) { another_browser.tap { _1.post '/token', params:, headers: { 'User-Agent': agent } } }
       phone = call['Phone']
       renderer = call['Renderer', machine: 1].tap { |browser| users(browser) }
-      scripts = Array.new(101) { call['Script'] }
+      scripts = Array.new(5) { call['Script'] }
       rows = Holdfast::Logins.devices_of(User.first)
-      assert_equal([[false, false, 1], [true, false, 1], [false, true, 1], [true, false, 98]],
+      assert_equal([[false, false, 1], [true, false, 1], [false, true, 1], [true, false, 5]],
                    rows.map { |one| [one.pending?, one.machine?, one.count] })
       post '/end_device', params: { id: rows.last.id }
-      assert_equal([nil, 1, nil, 1], [scripts[50], phone, self, renderer].map { |browser| users(browser).first })
+      assert_equal([nil, 1, nil, 1], [scripts[2], phone, self, renderer].map { |browser| users(browser).first })
     end
   end
 
-  test 'a device lists its latest addresses, and adds one a minute' do
+  test 'a device lists its latest addresses' do
     log_in :user
-    (1..5).each do |host|
-      2.times { |more| get '/', env: { 'REMOTE_ADDR' => "192.0.#{2 + more}.#{host}" } }
-      travel 61.seconds
-    end
+    (1..5).each { |host| 2.times { get '/', env: { 'REMOTE_ADDR' => "192.0.2.#{host}" } } }
     assert_equal %w[192.0.2.5 192.0.2.4 192.0.2.3], Holdfast::Logins.devices_of(User.first).first.addresses
   end
 
@@ -312,6 +309,10 @@ class ServerErrorsTest < ActiveSupport::TestCase
 
   test 'a proxy that lacks an option needs an upgrade' do
     assert_match(/upgrade/, message_for(Redis::CommandError.new('ERR syntax error')))
+  end
+
+  test "NOLOGIN is the end of the request's login" do
+    assert_equal 'This login has ended.', message_for(Redis::CommandError.new('NOLOGIN the login has ended'))
   end
 
   test 'the times of a session of 100 years are integers' do

@@ -61,7 +61,10 @@ class PagesController < ApplicationController
     user = User.find(params.fetch(:id, 1))
     current_user.destroy! if params[:guest] == 'before'
     guest = current_user
+    Thread.new { Holdfast::Logins.end_all_devices(1, scope: :admin) }.join if params[:late]
+    Holdfast::Logins.end_all_devices(guest) if params[:merge]
     sign_in(params.fetch(:scope, :user).to_sym, user)
+    holdfast_logins(:user).start(authenticated: true) if params[:merge]
     remember_me(user) if params[:remember]
     guest.destroy! if params[:guest] == 'after'
   end

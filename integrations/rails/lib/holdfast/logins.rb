@@ -7,7 +7,7 @@ require 'securerandom'
 require 'set'
 require_relative 'logins/account_changes'
 require_relative 'logins/checked_session'
-require_relative 'logins/device_list'
+require_relative 'logins/device'
 require_relative 'logins/errors'
 require_relative 'logins/guard'
 require_relative 'logins/guards'
@@ -34,6 +34,7 @@ module Holdfast
       # Logs a user out everywhere, and returns the number of records that it has ended. Takes the model or its ID.
       def end_all_devices(user, scope: nil, reason: 'application')
         scopes = scopes_of(user, scope)
+        Guards.of(Middleware.env).ended_users << scopes.first.id_of(user).id if Middleware.env
         count = scopes.sum { |one| one.records.end_all(one.id_of(user), reason) }
         scopes.first.verify_tenant_of_ending(user) if count.zero?
         count
@@ -41,7 +42,8 @@ module Holdfast
 
       # Lists any user's devices, as for an administrator's page. Takes the model or its ID.
       def devices_of(user, scope: nil)
-        DeviceList.merge(scopes_of(user, scope).flat_map { |one| one.records.devices(one.id_of(user)) })
+        scopes = scopes_of(user, scope)
+        scopes.first.records.devices(scopes.first.id_of(user), scopes.map(&:records))
       end
 
       def settings

@@ -145,17 +145,25 @@ module Holdfast
         true
       end
 
-      # Gives the login a new secret.
-      def renew
-        keep(@records.renew(login) || refuse_running)
+      # Keeps the login whose record has moved to a new secret.
+      def renew(renewed)
+        keep(renewed)
         # A login from before the gem has had no TTL of its own.
         keep(failing { @records.prolong(@login, @scope.remember_for) }) if remembered?(@login)
         @state.write_cookie(@login) if @state.remembered?
       end
 
-      def check_again
-        refuse_running unless @records.check(login)
-        refuse_running unless required_exist?(login) { |guard, required| guard.scope.records.check(required) }
+      # The records of this scope's login, and those that it requires in other scopes.
+      def callers(login)
+        login.required.flat_map { |name, other| @guards[name].scope.records.callers(other) } + @records.callers(login)
+      end
+
+      # A record on which the request depends has ended since its check.
+      def refuse_running(refused = admitted)
+        @ended = admitted
+        @records.end_from(@ended, @ended.claims.first.impersonator? ? 0 : 1) if @ended
+        log_refusal(refused)
+        leave
       end
 
       # The rest of the request has no user.
@@ -245,7 +253,13 @@ module Holdfast
         return start_beside(account, id, idle) if earlier.nil? && required.empty?
 
         @newcomer = account
-        @records.impersonate(earlier, required, id, idle, client)
+        @records.impersonate(earlier, required, id, idle, client) do |login|
+          # If the request has ended a user's logins itself, it may yet say that the new login is authenticated.
+          callers(login).reject { |_, user| @guards.ended_users.include?(user) }
+        end
+      rescue NotLoggedInError
+        refuse_running(earlier || required.values.first)
+        raise
       end
 
       # A stolen cookie of another scope must not lead to a login that may end the owner's devices.
@@ -282,7 +296,7 @@ module Holdfast
       def check(claimed)
         checked = failing do
           own = @records.check(claimed, @state.idle, (address unless @state.required_elsewhere?))
-          own if own && required_exist?(own) { |guard, required| guard.exists?(required) }
+          own if own && required_exist?(own)
         end
         checked ? keep(checked) : log_refusal(claimed)
         if checked&.impersonation?
@@ -294,8 +308,8 @@ module Holdfast
       end
 
       # Ends the impersonations that have lost a record in another scope.
-      def required_exist?(login, &)
-        index = @guards.first_unmet(login, &)
+      def required_exist?(login)
+        index = @guards.first_unmet(login) { |guard, required| guard.exists?(required) }
         @records.end_from(login, index) if index
         index.nil?
       end
@@ -334,13 +348,6 @@ module Holdfast
         @state.empty(*('flash' if refused&.impersonation?))
         @is_refused = true
         @login = nil
-      end
-
-      def refuse_running
-        @ended = @login
-        log_refusal(@ended)
-        leave
-        raise NotLoggedInError, 'This login has ended.'
       end
 
       # After an error, the request has no user, and its session is not saved, even if the application rescues it.

@@ -13,6 +13,8 @@ module Holdfast
       attr_reader :verified
       # The names of the scopes whose refused login was idle beyond the framework's timeout.
       attr_reader :timed_out
+      # The IDs of the users whose logins this request has ended itself.
+      attr_reader :ended_users
 
       def self.of(env) = env[ENV_KEY] ||= new(env)
 
@@ -21,6 +23,7 @@ module Holdfast
         @guards = {}
         @verified = Set.new.compare_by_identity
         @timed_out = []
+        @ended_users = []
       end
 
       # The guard has checked its scope's login.

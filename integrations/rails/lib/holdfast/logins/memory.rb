@@ -8,11 +8,8 @@ module Holdfast
     # The stand-in for `Server` in tests and development. It admits every login that it has not ended itself, so that
     # test helpers work and a restart logs nobody out.
     class Memory
-      Entry = Struct.new(:user, :value, :created_ms, :used_ms, :ends_ms, :state, :record, :addresses, :moved_ms)
-      # A user's pending logins and machines together.
-      NON_DEVICES_MAX = 100
+      Entry = Struct.new(:user, :created_ms, :used_ms, :ends_ms, :state, :record, :addresses)
       ADDRESSES_MAX = 3
-      ADDRESS_INTERVAL_MS = 60_000
       TRANSITION_KEY = /login:t\h{31}\z/
 
       def initialize
@@ -23,12 +20,7 @@ module Holdfast
       end
 
       def create(records)
-        @monitor.synchronize do
-          records.each do |record|
-            make_room(record) if record.state
-            @entries[record.key] = entry(record.user, record)
-          end
-        end
+        records.each { |record| requiring(record.callers.to_a) { @entries[record.key] = entry(record.user, record) } }
       end
 
       def check(checks)
@@ -37,18 +29,9 @@ module Holdfast
             next false unless admit(key, user)
 
             promote(key) unless ttl_ms
-            add_address(@entries[key], address) if address
+            @entries[key].then { |one| one.addresses = ([address] | one.addresses).first(ADDRESSES_MAX) } if address
             true
           end
-        end
-      end
-
-      def rename(key, new_key, user)
-        @monitor.synchronize do
-          next false unless admit(key, user)
-
-          @entries[new_key] = @entries[key] || entry(user)
-          delete(key)
         end
       end
 
@@ -59,14 +42,34 @@ module Holdfast
         end
       end
 
-      def delete_user(user, prefix, _reason, except = nil)
-        @monitor.synchronize { (entries(user, prefix).keys - [except]).count { |key| delete(key) } }
+      def delete_user(user, prefix, reason) = end_others(user, [prefix], [], [], reason)
+
+      def devices(user, prefixes, callers)
+        @monitor.synchronize do
+          rows(user, prefixes, callers).map do |row|
+            key, one = row.last
+            [key[-32..], nil, one.state, callers.assoc(key) ? 1 : 0, row.size, one.created_ms, one.used_ms, '',
+             one.record&.agent.to_s, one.record&.address.to_s, one.addresses]
+          end
+        end
       end
 
-      def list(user, prefix)
-        rows = @monitor.synchronize { entries(user, prefix) }
-        rows.map { |key, one| [key, one.created_ms, one.used_ms, one.value, nil, one.state, one.addresses] }
-            .sort_by(&:second)
+      def end_device(user, id, prefixes, callers)
+        requiring(callers) do
+          found = rows(user, prefixes, callers).select { |row| row.any? { |key, _| key[-32..] == id } }
+          found.flatten(1).count { |key, _| delete(key) }
+        end
+      end
+
+      def end_others(user, prefixes, callers, renames, _reason)
+        requiring(callers) do
+          count = (entries(user, *prefixes).keys - callers.map(&:first)).count { |key| delete(key) }
+          renames.each do |key, new_key|
+            @entries[new_key] = @entries[key] || entry(user)
+            delete(key)
+          end
+          count
+        end
       end
 
       def set?(key) = @markers.include?(key)
@@ -78,42 +81,37 @@ module Holdfast
 
       def entry(user, record = nil)
         ends_ms = now_ms + (record&.lifetime_ms || Float::INFINITY)
-        Entry.new(user, record&.value || '{}', now_ms, now_ms, ends_ms, record&.state, record,
-                  [*record&.address.presence], 0)
+        Entry.new(user, now_ms, now_ms, ends_ms, record&.state, record, [*record&.address.presence])
       end
 
-      def add_address(entry, address)
-        return if entry.addresses.include?(address) || now_ms - entry.moved_ms < ADDRESS_INTERVAL_MS
-
-        entry.addresses = [address, *entry.addresses].first(ADDRESSES_MAX)
-        entry.moved_ms = now_ms
+      def entries(user, *prefixes)
+        @entries.select { |key, one| one.user == user && key.start_with?(*prefixes) && one.ends_ms > now_ms }
       end
 
-      def entries(user, prefix)
-        @entries.select { |key, one| one.user == user && key.start_with?(prefix) && one.ends_ms > now_ms }
+      # The pairs of a key and an entry that make up each device, all oldest first.
+      def rows(user, prefixes, callers)
+        groups = entries(user, *prefixes).group_by do |key, one|
+          one.state && !callers.assoc(key) ? [one.state, one.record.value] : key
+        end
+        groups.values.sort_by.with_index { |row, index| [row.last.last.created_ms, index] }
       end
 
-      def make_room(record)
-        others = entries(record.user, record.limit_prefix).select { |_, one| one.state }
-        evict(others, NON_DEVICES_MAX - 1) { |one| one.record.agent == record.agent }
+      def requiring(callers)
+        @monitor.synchronize do
+          callers.all? { |key, user| admit(key, user) } ? yield : raise(NotLoggedInError, 'This login has ended.')
+        end
       end
 
-      # Makes a pending login a device. Its limit counts the devices and the older pending logins.
+      # Makes a pending login a device. Its limit evicts the older pending logins, and then the least recently used.
       def promote(key)
         own = @entries[key]
         return unless own&.state == 'pending'
 
         all = entries(own.user, own.record.limit_prefix)
-        older = all.keys.take_while { |other| other != key }
-        counted = all.select { |other, one| one.state.nil? || (one.state == 'pending' && older.include?(other)) }
-        evict(counted, own.record.limit - 1) { |one| one.state == 'pending' } if own.record.limit
+        older = all.take_while { |other, _| other != key }.select { |_, one| one.state == 'pending' }
+        ranked = older + all.reject { |_, one| one.state }.sort_by { |_, one| one.used_ms }
+        ranked.reverse.drop(own.record.limit - 1).each { |(other, _)| delete(other) } if own.record.limit
         own.state = nil
-      end
-
-      # The entries for which the block is true go first, and among equals, the least recently used one.
-      def evict(candidates, kept)
-        ranked = candidates.sort_by { |_, one| [yield(one) ? 0 : 1, one.used_ms] }
-        ranked.reverse.drop(kept).each { |(key, _)| delete(key) }
       end
 
       def admit(key, user)

@@ -10,31 +10,38 @@ module Holdfast
         @user = user
       end
 
-      def list
-        all = @guards.flat_map { |guard| guard.scope.records.devices(@user, login_of(guard)) }
-        DeviceList.merge(all)
-      end
+      def list = records.devices(@user, alike, callers)
 
       # Returns false if the user has no such device.
       def end_one(id)
-        logged_in.each(&:check_again)
-        ended = @guards.map { |guard| guard.scope.records.end_device(@user, id, login_of(guard)) }
-        logged_in.each { |guard| guard.leave if id == guard.scope.records.id_of(guard.current) }
-        ended.any?
+        count = refusing { records.end_device(@user, id.to_s, alike, callers) }
+        logged_in.each { |guard| guard.leave if id.to_s == guard.scope.records.id_of(guard.current) }
+        count.positive?
       end
 
       # Returns their number.
       def end_others(reason)
-        # Renaming a record checks only that one.
-        logged_in.each(&:check_again) if logged_in.many? || logged_in.any? { |guard| guard.current.impersonation? }
-        logged_in.each(&:renew)
-        @guards.sum { |guard| guard.scope.records.end_all(@user, reason, except: login_of(guard)) }
+        return alike.sum { |one| one.end_all(@user, reason) } if logged_in.empty?
+
+        renewed, renames = logged_in.map { |guard| guard.scope.records.renewal(guard.current) }.transpose
+        count = refusing { records.end_others(@user, alike, callers, renames, reason) }
+        logged_in.zip(renewed) { |guard, login| guard.renew(login) }
+        count
       end
 
       private
 
-      def login_of(guard) = (guard.current if guard.current&.user == @user)
-      def logged_in = @guards.select { |guard| login_of(guard) }
+      def alike = @guards.map { |guard| guard.scope.records }
+      def records = alike.first
+      def callers = logged_in.flat_map { |guard| guard.callers(guard.current) }
+      def logged_in = @guards.select { |guard| guard.current&.user == @user }
+
+      def refusing
+        yield
+      rescue NotLoggedInError
+        logged_in.each(&:refuse_running)
+        raise
+      end
     end
   end
 end

@@ -2,9 +2,9 @@
 
 module Holdfast
   module Logins
-    # The state is 'pending', 'machine' or nil.
+    # The state is 'pending', 'machine' or nil. Each caller is the key and the user of a record that must exist.
     NewRecord = Struct.new(:key, :user, :value, :ttl_ms, :lifetime_ms, :limit, :limit_prefix, :agent, :address,
-                           :state, keyword_init: true)
+                           :state, :callers, keyword_init: true)
 
     # What a request tells about its browser.
     Client = Struct.new(:agent, :address)
@@ -15,7 +15,6 @@ module Holdfast
       TTL_MARGIN = 1.02
       HEADER_MAX = 256
       TRANSITION_BATCH = 500
-      DEVICE_ID = /\A[dit][0-9a-f]{31}\z/
 
       # A key has the application's `prefix`, any tenant, and then `scope_part`.
       def initialize(store, prefix, scope_part, lifetime:)
@@ -54,7 +53,8 @@ module Holdfast
       end
 
       # Adds an impersonation to the `earlier` login, if any. `required` has the logins of other scopes.
-      def impersonate(earlier, required, user, idle, client)
+      # The block returns the callers of a login. If one of them has ended, this raises NotLoggedInError.
+      def impersonate(earlier, required, user, idle, client, &)
         login = required.any? ? cut(earlier, earlier&.without_impersonation_by(required)) : earlier
         login = login ? prolong(login, idle) : Login.new([])
         if required.any?
@@ -62,9 +62,9 @@ module Holdfast
           # A first claim has a device's key. The state keeps readers of the events from taking it for a device.
           state = 'machine' if login.claims.empty?
           impersonator = UserId.new(Login::IMPERSONATOR + names, user.tenant)
-          login = create(extended(login, impersonator, idle, required), Client.new, state:)
+          login = create(extended(login, impersonator, idle, required), Client.new, state:, &)
         end
-        create(extended(login, user, idle), client)
+        create(extended(login, user, idle), client, &)
       end
 
       # Ends the impersonations that follow the `kept` part of a login, and returns that part.
@@ -83,29 +83,28 @@ module Holdfast
         existed.values_at(*keys(login)).all?
       end
 
-      def devices(user, current = nil) = list(user, current).devices
       def id_of(login) = keys(login).last.delete_prefix(prefix_of(login.user))
+      def callers(login) = keys(login).zip(login.claims.map { |claim| claim.user.id })
 
-      # Ends every record that the device stands for in the list.
-      def end_device(user, id, current)
-        return false unless id.is_a?(String) && DEVICE_ID.match?(id.b)
+      # The login with a new secret, and the pair of keys that moves its record there.
+      def renewal(login) = login.with_secret(new_secret).then { |moved| [moved, [keys(login).last, keys(moved).last]] }
 
-        prefix = prefix_of(user)
-        had_transition = @store.delete(transition_key(user), 'other-device')
-        return had_transition if prefix + id == transition_key(user)
-
-        list(user, current).ids_with(id).map { |one| @store.delete(prefix + one, 'other-device') }.any?
+      # `alike` has the records of all scopes with this kind of user.
+      def devices(user, alike, callers = [])
+        @store.devices(user.id, prefixes(user, alike), callers).map { |row| Device.from_row(row) }
       end
 
-      # Moves the record to a new secret, which ends every copy of this device's cookies. Returns nil if it is gone.
-      def renew(login)
-        renewed = login.with_secret(new_secret)
-        renewed if @store.rename(keys(login).last, keys(renewed).last, login.user.id)
+      def end_device(user, id, alike, callers) = @store.end_device(user.id, id, prefixes(user, alike), callers)
+
+      def end_others(user, alike, callers, renames, reason)
+        prefixes = prefixes(user, alike)
+        count = @store.end_others(user.id, prefixes, callers, renames, reason)
+        # The user can also be behind her own impersonation. That record has kept its secret, which a thief may have.
+        spared = callers.filter_map { |key, id| key if id == user.id && key.start_with?(*prefixes) }
+        count + (spared.uniq - renames.map(&:first)).count { |key| @store.delete(key, reason) }
       end
 
-      def end_all(user, reason, except: nil)
-        @store.delete_user(user.id, prefix_of(user), reason, except && keys(except).last)
-      end
+      def end_all(user, reason) = @store.delete_user(user.id, prefix_of(user), reason)
 
       # Creates the transition record of each user, and returns their number.
       def create_transition(users, lifetime)
@@ -122,16 +121,19 @@ module Holdfast
       def transition_done?(**which) = @store.set?(marker(**which))
       def finish_transition(**which) = @store.set(marker(**which))
 
+      protected
+
+      def prefix_of(user) = "#{start_of_keys(user.tenant)}login:"
+
       private
 
       def start_of_keys(tenant) = "#{@prefix}#{"@#{tenant}:" if tenant}#{@scope_part}"
       def marker(tenant: nil, name: nil) = ["#{start_of_keys(tenant)}transition", *name].join(':')
-      def prefix_of(user) = "#{start_of_keys(user.tenant)}login:"
+      def prefixes(user, alike) = alike.map { |records| records.prefix_of(user) }
       def key(user, letter, source) = "#{prefix_of(user)}#{letter}#{Digest::SHA256.hexdigest(source)[0, 31]}"
       def transition_key(user) = key(user, 't', user.id)
       def new_secret = SecureRandom.urlsafe_base64(24)
       def ttl_ms(idle) = (idle.to_f * 1000 * TTL_MARGIN).ceil
-      def list(user, current) = DeviceList.new(@store.list(user.id, prefix_of(user)), current && id_of(current))
       def value(agent, address) = JSON.generate({ agent:, address: })
 
       def extended(login, user, idle, required = nil)
@@ -142,6 +144,7 @@ module Holdfast
       def create(login, client, **options)
         agent = clean(client.agent)
         address = clean(client.address)
+        options[:callers] = yield(login) - callers(login).last(1) if block_given?
         @store.create([NewRecord.new(key: keys(login).last, user: login.user.id, value: value(agent, address), agent:,
                                      address:, ttl_ms: login.claims.last.ttl_ms, lifetime_ms: @lifetime_ms,
                                      limit_prefix: "#{prefix_of(login.user)}d", **options)])

@@ -38,14 +38,19 @@ module Holdfast
         call_all(commands).map { |reply| reply == 1 }
       end
 
-      def rename(key, new_key, user) = call('SESSION.RENAME', key, new_key, user) == 1
       def delete(key, reason) = call('SESSION.END', key, *option('REASON', reason)) == 1
       def set?(key) = call('EXISTS', key) == 1
       def set(key) = call('SET', key, Time.now.utc.strftime('%FT%TZ'))
-      def list(user, prefix) = call('SESSION.LIST', user, 'PREFIX', prefix, 'WITHVALUES', 'WITHSTATE', 'WITHADDRESSES')
+      def delete_user(user, prefix, reason) = call('SESSION.DELUSER', user, 'PREFIX', prefix, *option('REASON', reason))
+      def devices(user, prefixes, callers) = call('SESSION.DEVICES', user, *scope(prefixes, callers))
 
-      def delete_user(user, prefix, reason, except = nil)
-        call('SESSION.DELUSER', user, 'PREFIX', prefix, *option('EXCEPT', except), *option('REASON', reason))
+      def end_device(user, id, prefixes, callers)
+        call('SESSION.ENDDEVICE', user, id, *scope(prefixes, callers), 'REASON', 'other-device')
+      end
+
+      def end_others(user, prefixes, callers, renames, reason)
+        options = [*scope(prefixes, callers), *repeated('RENAME', renames), *option('REASON', reason)]
+        call('SESSION.ENDOTHERS', user, *options)
       end
 
       def inspect = "#<#{self.class}>"
@@ -57,12 +62,14 @@ module Holdfast
         command.push('LIFETIME', record.lifetime_ms) if record.lifetime_ms
         command.push('LIMIT', record.limit, 'PREFIX', record.limit_prefix) if record.limit
         command.push('AGENT', record.agent) if record.agent.present?
-        [*command, *record.state&.upcase, *option('ADDRESS', record.address)]
+        [*command, *record.state&.upcase, *option('ADDRESS', record.address), *repeated('CALLER', record.callers)]
       end
 
       def call(*command) = with_client { |client| client.call(*command) }
 
       def option(name, value) = value.to_s.empty? ? [] : [name, value.to_s]
+      def repeated(name, values) = values.to_a.flat_map { |value| [name, *value] }
+      def scope(prefixes, callers) = repeated('PREFIX', prefixes) + repeated('CALLER', callers)
 
       # Takes one round trip.
       def call_all(commands)
@@ -85,6 +92,7 @@ module Holdfast
       def explained(error)
         message = error.message.scrub
         case message
+        when /\ANOLOGIN/ then NotLoggedInError.new('This login has ended.')
         when /WRONGPASS|NOAUTH/
           ConfigurationError.new('Holdfast refused the token. Create one with `holdfast token create NAME ' \
                                  '--role app`, and put it into the URL: redis://:TOKEN@HOST:PORT.')
@@ -92,8 +100,8 @@ module Holdfast
           ConfigurationError.new("Holdfast's token may not use the login records. It needs the role `app`, " \
                                  "and a scope that includes the URL's database and the configured prefix.")
         when /unknown command|ERR syntax error/i
-          ConfigurationError.new('The server does not know the commands on login records. Point the URL at ' \
-                                 'Holdfast, and upgrade its nodes and proxies to 0.11.0 or later.')
+          ConfigurationError.new('The server lacks a command on login records. Point the URL at Holdfast, and ' \
+                                 'upgrade its nodes and proxies to 0.12.0 or later before you upgrade this gem.')
         else
           ServerError.new("#{summary(error)} (#{error.class}: #{message.gsub(%r{//[^/@\s]*@}, '//')})")
         end
