@@ -7,7 +7,7 @@ import java.util.List;
  * One of a user's logins. A browser chose its texts, which can be empty, so a page must escape them.
  *
  * @param id identifies the device for {@link HoldfastLogins#end}. It is no credential, so a page may show it
- * @param label such as "Firefox on Windows"
+ * @param label such as "Firefox on Windows", or a token's name
  * @param agent the User-Agent header of the login
  * @param address the client's address at the login
  * @param isPending the client has made no request since its login, as is usual for a script
@@ -48,5 +48,5 @@ public record Device(
   }
 
   /** A transition record stands for all of the user's logins from before the starter. */
-  public enum Kind { DEVICE, IMPERSONATION, TRANSITION }
+  public enum Kind { DEVICE, IMPERSONATION, TRANSITION, TOKEN }
 }

@@ -29,12 +29,12 @@ public class HoldfastLogins {
 
   /** Lists any user's devices, as for an administrator's page. */
   public List<Device> devicesOf(String user) {
-    return records.list(identityOf(user), null).devices();
+    return records.list(identityOf(user), List.of());
   }
 
   /** Lists the devices of the user who has this principal. */
   public List<Device> devicesOf(UserDetails account) {
-    return records.list(users.identityOf(account), null).devices();
+    return records.list(users.identityOf(account), List.of());
   }
 
   /** Logs out one device of the request's user. Returns false if the user has no device with this ID. */
@@ -106,7 +106,7 @@ public class HoldfastLogins {
   private long endAll(Identity identity, String reason) {
     var logins = LoginsFilter.current();
     if (logins != null) logins.chain.beforeEndAll(identity.name());
-    return records.endAll(identity, null, reason);
+    return records.endAll(identity, List.of(), null, reason);
   }
 
   /** Only the request's own logins tell which alias belongs to a name. */

@@ -20,7 +20,7 @@ record Login(String user, String secret, boolean isImpersonation) {
   private static final Pattern ENCODED = Pattern.compile("([di])\\.([\\w-]*)\\.([\\w-]+)");
   private static final int SECRET_BYTES = 24;
   private static final int SECRET_LENGTH = 32;
-  static final int HASH_DIGITS = 31;
+  private static final int HASH_DIGITS = 31;
 
   static Login withoutSecret(String user) {
     return new Login(user, "", false);
@@ -57,6 +57,10 @@ record Login(String user, String secret, boolean isImpersonation) {
 
   Identity identity() {
     return new Identity(user, alias());
+  }
+
+  boolean hasId(String id) {
+    return id.equals(id()) || id.equals(twinOf(id()));
   }
 
   /** Turns the ID of either record of a login into that of the other, so that a list can pair them. */

@@ -38,23 +38,14 @@ final class LoginChain {
 
   /** Makes this chain the request's, if all of its records exist. */
   boolean admit(SessionState loaded) {
-    if (!admitsAll(loaded, loaded.chain().size())) return false;
+    for (var login : loaded.chain()) {
+      if (exists(loaded, login)) continue;
+      refuse(loaded.chain(), login);
+      return false;
+    }
     boolean isOfTestHelper = records.isStandIn() && loaded.current() != null && !loaded.current().hasSecret();
     session.adopt(isOfTestHelper ? loaded.confirmed() : loaded);
     if (loaded.isRemembered()) outlast(session.ttlS());
-    return true;
-  }
-
-  /** Checks the first records of a chain. A missing one ends the impersonations that depend on it. */
-  boolean admitsAll(SessionState state, int count) {
-    var logins = state.chain();
-    for (int at = 0; at < count; at++) {
-      if (exists(state, logins.get(at))) continue;
-      logRefusal(logins.get(at));
-      var later = logins.subList(at + 1, logins.size()).stream().filter(Login::hasSecret);
-      later.forEach(login -> records.end(login, Reasons.IMPERSONATION_END));
-      return false;
-    }
     return true;
   }
 
@@ -100,7 +91,7 @@ final class LoginChain {
     // SwitchUserFilter ends one impersonation when it starts the next.
     int at = from.indexOf(administrator);
     var next = new ArrayList<>(at < 0 ? from.chain() : cutAfter(at));
-    next.add(create(identity, true, null, ttlS));
+    next.add(create(identity, true, null, ttlS, next));
     return from.with(next, 0);
   }
 
@@ -158,11 +149,10 @@ final class LoginChain {
     session.store(new SessionState(state.chain(), state.authenticatedMs(), durationS, untilMs));
   }
 
-  /** Moves the last record to a new secret, and returns its login. Returns null if the record is gone. */
-  @Nullable Login renew(Login login) {
-    var renewed = records.renew(login);
-    if (renewed == null) logRefusal(login);
-    else if (isNew(login)) created.add(renewed);
+  /** The same login with a new secret, to which its records can move. */
+  Login renewalOf(Login login) {
+    var renewed = login.withNewSecret(login.alias());
+    if (isNew(login)) created.add(renewed);
     return renewed;
   }
 
@@ -174,7 +164,8 @@ final class LoginChain {
 
   /** Notes that a record of the chain is gone, so that no later login of this request replaces it. */
   void markAsEnded() {
-    ended = session.state();
+    ended = admitted();
+    refuse(ended.chain(), ended.chain().get(0));
   }
 
   private SessionState admitted() {
@@ -189,7 +180,7 @@ final class LoginChain {
   }
 
   private SessionState newDevice(Authentication authentication, long ttlS) {
-    var login = create(users.identityOf(authentication), false, users.limitOf(authentication), ttlS);
+    var login = create(users.identityOf(authentication), false, users.limitOf(authentication), ttlS, List.of());
     return new SessionState(List.of(login), System.currentTimeMillis(), ttlS, 0);
   }
 
@@ -197,7 +188,8 @@ final class LoginChain {
   private SessionState rename(SessionState from, Authentication authentication, long ttlS) {
     var old = from.current();
     var limit = old.isImpersonation() ? null : users.limitOf(authentication);
-    var renamed = create(users.identityOf(authentication), old.isImpersonation(), limit, ttlS);
+    var callers = from.chain().subList(0, from.chain().size() - 1);
+    var renamed = create(users.identityOf(authentication), old.isImpersonation(), limit, ttlS, callers);
     if (!records.end(old, Reasons.REPLACED)) discard(renamed, Reasons.REPLACED);
     var next = new ArrayList<>(from.chain());
     next.set(next.size() - 1, renamed);
@@ -205,9 +197,11 @@ final class LoginChain {
     return new SessionState(next, from.authenticatedMs(), ttlS, 0);
   }
 
-  private Login create(Identity identity, boolean isImpersonation, @Nullable Integer limit, long ttlS) {
+  /** A request that has ended its own login may yet say that the new one had credentials, so that is no caller. */
+  private Login create(
+      Identity identity, boolean isImpersonation, @Nullable Integer limit, long ttlS, List<Login> callers) {
     var login = new Login(identity.name(), "", isImpersonation).withNewSecret(identity.alias());
-    records.create(login, client, limit, ttlS);
+    records.create(login, client, limit, ttlS, callers.stream().filter(one -> !endedByItself.contains(one)).toList());
     created.add(login);
     return login;
   }
@@ -220,6 +214,13 @@ final class LoginChain {
     if (isNew(login)) return records.peek(login);
     var address = login.equals(state.current()) ? client.address() : null;
     return records.check(login, address, state.isRemembered() && !login.isImpersonation());
+  }
+
+  /** Ends the impersonations that follow this login. */
+  private void refuse(List<Login> logins, Login refused) {
+    logRefusal(refused);
+    var later = logins.subList(logins.indexOf(refused) + 1, logins.size()).stream().filter(Login::hasSecret);
+    later.forEach(login -> records.end(login, Reasons.IMPERSONATION_END));
   }
 
   private static void logRefusal(Login login) {

@@ -1,6 +1,5 @@
 package holdfast.logins;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.springframework.security.authentication.InsufficientAuthenticationException;
 
@@ -9,7 +8,7 @@ record OwnDevices(RequestLogins logins, Records records) {
   private static final long CONFIRMATION_MS = 600_000;
 
   List<Device> list() {
-    return records.list(logins.identity(), logins.current()).devices();
+    return records.list(logins.identity(), logins.session.state().chain());
   }
 
   void confirm() {
@@ -23,9 +22,8 @@ record OwnDevices(RequestLogins logins, Records records) {
 
   boolean end(String id) {
     var login = confirmed();
-    recheck(logins.session.state().chain().size());
-    boolean hasEnded = records.endDevice(logins.identity(), login, id);
-    if (id.equals(login.id())) logins.clear();
+    boolean hasEnded = logins.asCaller(() -> records.endDevice(logins.identity(), logins.session.state().chain(), id));
+    if (hasEnded && login.hasId(id)) logins.clear();
     return hasEnded;
   }
 
@@ -34,34 +32,23 @@ record OwnDevices(RequestLogins logins, Records records) {
     var login = confirmed();
     logins.session.requireUncommitted();
     var state = logins.session.state();
-    var chain = new ArrayList<>(state.chain().subList(0, state.chain().size() - 1));
-    recheck(chain.size());
-    var renewed = logins.chain.renew(login);
-    if (renewed == null) throw refusal();
-    chain.add(renewed);
+    var renewed = logins.chain.renewalOf(login);
+    // An earlier login with this ID is probably under a former name. If not, it is still this person's own account.
+    var former = state.chain().stream()
+        .filter(one -> !one.equals(login) && one.alias() != null && one.alias().equals(login.alias()));
+    long count = logins.asCaller(() ->
+        former.mapToLong(one -> records.endAll(one.identity(), state.chain(), null, reason)).sum()
+            + records.endAll(logins.identity(), state.chain(), renewed, reason));
+    var chain = state.chain().stream().map(one -> one.equals(login) ? renewed : one).toList();
     logins.session.store(state.with(chain, state.authenticatedMs()));
     logins.cookies.reissue();
     logins.issueCompanion();
-    // An earlier login with this ID is probably under a former name. If not, it is still this person's own account.
-    var former = chain.stream()
-        .filter(one -> one != renewed && one.alias() != null && one.alias().equals(login.alias()));
-    return records.endAll(logins.identity(), renewed, reason)
-        + former.mapToLong(one -> records.endAll(one.identity(), one, reason)).sum();
+    return count;
   }
 
   private Login confirmed() {
     var login = logins.current();
     if (!isConfirmed()) throw new InsufficientAuthenticationException("Log in again to end a device");
     return login;
-  }
-
-  private void recheck(int count) {
-    if (!logins.chain.admitsAll(logins.session.state(), count)) throw refusal();
-  }
-
-  private InsufficientAuthenticationException refusal() {
-    logins.chain.markAsEnded();
-    logins.clear();
-    return new InsufficientAuthenticationException("This login has ended");
   }
 }

@@ -15,12 +15,15 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.json.JsonWriter;
 
-/** The keys and commands of docs/reference/login-records.md. Nothing here knows servlets or Spring Security. */
+/**
+ * The keys and commands of docs/reference/login-records.md. Nothing here knows servlets or Spring Security. The callers
+ * are the request's own logins. If one of them has ended, a method that writes throws {@link Server.NoLogin}.
+ */
 final class Records {
-  private static final Pattern ID = Pattern.compile("[dit][0-9a-f]{31}");
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\uFFFD]");
   private static final int HEADER_LENGTH_MAX = 256;
   /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
@@ -48,7 +51,7 @@ final class Records {
     return ttlS * TTL_MS_PER_S;
   }
 
-  void create(Login login, Client client, @Nullable Integer limit, long ttlS) {
+  void create(Login login, Client client, @Nullable Integer limit, long ttlS, List<Login> callers) {
     var agent = cleaned(client.agent());
     var address = properties.addresses() ? cleaned(client.address()) : "";
     var entries = entriesOf(login);
@@ -63,6 +66,7 @@ final class Records {
       }
       words.addAll(addressOption(address));
       if (!login.isImpersonation()) words.add(client.isMachine() ? "MACHINE" : "PENDING");
+      words.addAll(callerOptions(callers));
       server.send("SESSION.CREATE", words.toArray(String[]::new));
     }
   }
@@ -99,24 +103,15 @@ final class Records {
     for (var entry : entriesOf(login)) number("SESSION.CHECK", wordsOf(entry, "PX", "" + msOf(ttlS)));
   }
 
-  /** Moves the login to a new secret. Returns null if it is gone. */
-  @Nullable Login renew(Login login) {
-    var renewed = login.withNewSecret(login.alias());
-    var targets = entriesOf(renewed).iterator();
-    for (var entry : entriesOf(login)) {
-      if (number("SESSION.RENAME", List.of(entry.key(), targets.next().key(), entry.owner().user())) == 0) return null;
-    }
-    return renewed;
-  }
-
-  DeviceList list(Identity identity, @Nullable Login current) {
+  List<Device> list(Identity identity, List<Login> callers) {
     var rows = new ArrayList<List<?>>();
     for (var owner : identity.owners()) {
       if (!owner.isName()) continue;
-      String[] words = {owner.user(), "PREFIX", prefixOf(owner), "WITHVALUES", "WITHSTATE", "WITHADDRESSES"};
-      for (var row : (List<?>) server.send("SESSION.LIST", words)) rows.add((List<?>) row);
+      var reply = (List<?>) server.send("SESSION.DEVICES", wordsOf(owner, callers).toArray(String[]::new));
+      // The rows of an LDAP name in lower case come first, because they fold the logins of all spellings.
+      rows.addAll(0, reply.stream().<List<?>>map(row -> (List<?>) row).toList());
     }
-    return new DeviceList(rows, current == null ? "" : keyOf(current), this::exists);
+    return DeviceList.of(rows, this::exists);
   }
 
   /** Returns false if somebody else had already ended the login. */
@@ -132,27 +127,37 @@ final class Records {
     return entries.stream().mapToLong(entry -> endKey(entry.key(), reason)).sum() == entries.size();
   }
 
-  /** Ends every record that the device stands for in the list, and returns whether the user had this device. */
-  boolean endDevice(Identity identity, Login current, String id) {
-    if (!ID.matcher(id).matches()) return false;
-    boolean hadTransition = end(Login.withoutSecret(current.user()), Reasons.OTHER_DEVICE);
-    if (id.equals(Login.withoutSecret(current.user()).id())) return hadTransition;
-    // A cluster client cannot delete keys of several slots with one command.
-    var keys = list(identity, current).keysWith(id);
-    return keys.stream().mapToLong(key -> endKey(key, Reasons.OTHER_DEVICE)).sum() > 0;
+  /** Ends the logins of a row in the list, and returns whether the user had it. The last caller is the user's. */
+  boolean endDevice(Identity identity, List<Login> callers, String id) {
+    var own = callers.get(callers.size() - 1);
+    for (var owner : identity.owners()) {
+      if (!owner.isName() || endRow(owner, callers, id) == 0) continue;
+      for (var other : identity.owners()) {
+        if (other.equals(owner)) continue;
+        // The logins have ended, and this removes their other records. Only a caller's is never folded with them.
+        if (own.hasId(id)) end(own, Reasons.OTHER_DEVICE);
+        else endRow(other, own.alias() == null ? List.of() : List.of(own), Login.twinOf(id));
+      }
+      return true;
+    }
+    return false;
   }
 
-  /** Ends the user's logins, except for any that is to be kept, and returns their number. */
-  long endAll(Identity identity, @Nullable Login kept, String reason) {
+  /** Ends the user's logins except for the callers, and returns their number. The last caller may be renewed. */
+  long endAll(Identity identity, List<Login> callers, @Nullable Login renewed, String reason) {
     // With an alias, the number of records is not that of logins.
-    var listed = identity.alias() == null ? null : list(identity, kept).devices();
-    var spared = kept == null ? List.<Entry>of() : entriesOf(kept);
+    var listed = identity.alias() == null ? null : list(identity, callers);
     long count = 0;
-    for (var owner : identity.owners()) {
-      var words = new ArrayList<>(List.of(owner.user(), "PREFIX", prefixOf(owner)));
-      for (var entry : spared) if (entry.owner().equals(owner)) words.addAll(List.of("EXCEPT", entry.key()));
-      words.addAll(List.of("REASON", reason));
-      count += number("SESSION.DELUSER", words);
+    for (int at = identity.owners().size() - 1; at >= 0; at--) {
+      var words = wordsOf(identity.owners().get(at), callers, "REASON", reason);
+      // The last command renames, so that an earlier failure leaves the request logged in.
+      if (at == 0 && renewed != null) {
+        var targets = entriesOf(renewed).iterator();
+        for (var entry : entriesOf(callers.get(callers.size() - 1))) {
+          words.addAll(List.of("RENAME", entry.key(), targets.next().key()));
+        }
+      }
+      count += number(callers.isEmpty() ? "SESSION.DELUSER" : "SESSION.ENDOTHERS", words);
     }
     return listed == null ? count : listed.stream().filter(one -> !one.isCurrent()).mapToLong(Device::count).sum();
   }
@@ -199,6 +204,17 @@ final class Records {
     return properties.addresses() && !address.isEmpty() ? List.of("ADDRESS", address) : List.of();
   }
 
+  private List<String> callerOptions(List<Login> callers) {
+    var entries = callers.stream().flatMap(login -> entriesOf(login).stream());
+    return entries.flatMap(entry -> Stream.of("CALLER", entry.key(), entry.owner().user())).toList();
+  }
+
+  private long endRow(Owner owner, List<Login> callers, String id) {
+    var words = wordsOf(owner, callers, "REASON", Reasons.OTHER_DEVICE);
+    words.add(1, id);
+    return number("SESSION.ENDDEVICE", words);
+  }
+
   private long endKey(String key, String reason) {
     return number("SESSION.END", List.of(key, "REASON", reason));
   }
@@ -225,6 +241,13 @@ final class Records {
 
   private String prefixOf(Owner owner) {
     return properties.prefix() + owner.scope() + "login:";
+  }
+
+  private List<String> wordsOf(Owner owner, List<Login> callers, String... more) {
+    var words = new ArrayList<>(List.of(owner.user(), "PREFIX", prefixOf(owner)));
+    words.addAll(callerOptions(callers));
+    words.addAll(List.of(more));
+    return words;
   }
 
   private static List<String> wordsOf(Entry entry, String... more) {

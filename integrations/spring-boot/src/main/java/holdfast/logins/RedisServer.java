@@ -79,7 +79,7 @@ record RedisServer(Link link) implements Server {
     return ClassUtils.isPresent(name, RedisServer.class.getClassLoader());
   }
 
-  private static LoginsException explain(Throwable failure) {
+  private static RuntimeException explain(Throwable failure) {
     var message = "";
     boolean isOfNetwork = false;
     boolean isOfTls = false;
@@ -88,9 +88,10 @@ record RedisServer(Link link) implements Server {
       isOfTls |= cause instanceof SSLException;
       isOfNetwork |= cause instanceof IOException || cause instanceof TimeoutException
           || NETWORK_ERRORS.contains(cause.getClass().getName());
+      if (message.startsWith("NOLOGIN")) return new NoLogin();
       if (message.contains("unknown command") || message.startsWith("ERR syntax error")) {
         return new LoginsException(
-            "the server does not know login records. Upgrade the proxy, or correct an address that leads to Redis.");
+            "the server lacks a command. Upgrade the proxies first, or correct an address that leads to Redis.");
       }
       if (message.contains("WRONGPASS") || message.contains("NOAUTH")) {
         return new LoginsException(

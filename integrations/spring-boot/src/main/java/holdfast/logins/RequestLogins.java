@@ -5,6 +5,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.util.List;
+import java.util.function.Supplier;
 import org.springframework.security.authentication.InsufficientAuthenticationException;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
@@ -64,7 +65,7 @@ final class RequestLogins {
   void save(HttpSession target, Object context, Authentication authentication) {
     failingClosed(() -> {
       long ttlS = LoginSession.ttlOf(target);
-      session.store(target, stateFor(authentication, ttlS), context);
+      session.store(target, asCaller(() -> stateFor(authentication, ttlS)), context);
       filterLogin = filterLogin.saved();
       chain.outlast(ttlS);
       issueCompanion();
@@ -150,6 +151,17 @@ final class RequestLogins {
     session.invalidate();
     cookies.delete();
     forgetUser();
+  }
+
+  /** Refuses the request if a command finds that its login has ended. */
+  <T> T asCaller(Supplier<T> work) {
+    try {
+      return work.get();
+    } catch (Server.NoLogin reply) {
+      chain.markAsEnded();
+      clear();
+      throw new InsufficientAuthenticationException("This login has ended");
+    }
   }
 
   /** Gives the response's "remember me" cookie, if it has one, a companion with the device's secret. */

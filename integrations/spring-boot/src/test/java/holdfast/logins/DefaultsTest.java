@@ -112,7 +112,8 @@ class DefaultsTest {
     }
 
     @GetMapping("/sso")
-    void signOn(HttpServletRequest request, String user) throws Exception {
+    void signOn(HttpServletRequest request, String user, String merged) throws Exception {
+      if (merged != null) logins.endAll(request.getRemoteUser());
       request.getSession().setAttribute("theme", "dark");
       become(request, user, null);
       logins.start(request);
@@ -175,11 +176,40 @@ class DefaultsTest {
   }
 
   @Test
-  void evictsNoPendingLoginOfAnotherTenant() throws Exception {
+  void endsNoPendingLoginOfAnotherTenant() throws Exception {
     var other = mvc.perform(post("/login").param("username", "bob@globex9")).andReturn().getRequest().getSession();
-    for (int count = 0; count < 100; count++) mvc.perform(post("/login").param("username", "ann@acme9"));
+    var own = new Browser("ann@acme9");
+    for (int count = 0; count < 2; count++) mvc.perform(post("/login").param("username", "ann@acme9"));
+    var pending = logins.devicesOf("ann@acme9").get(1);
+    assertThat(pending.count()).isEqualTo(2);
+    assertThat(own.send(get("/end").param("id", pending.id()))).isEqualTo("1");
     var page = mvc.perform(get("/").session((MockHttpSession) other)).andReturn().getResponse();
     assertThat(page.getContentAsString()).isEqualTo("bob@globex9 on 1");
+    assertThat((Long) server.send("SESSION.DELUSER", "9", "PREFIX", "shop:")).as("second records").isEqualTo(2);
+  }
+
+  @Test
+  void endsItsOwnDeviceUnderAnotherSpelling() throws Exception {
+    var other = new Browser("MIA");
+    var own = new Browser("Mia");
+    assertThat(own.send(get("/end").param("id", logins.devicesOf(accountOf("Mia")).get(1).id()))).isEqualTo("1");
+    assertThat(own.session.getAttribute("SPRING_SECURITY_CONTEXT")).isNull();
+    assertThat(other.page()).isEqualTo("MIA on 1");
+  }
+
+  @Test
+  void beginsNoImpersonationForAnEndedLogin() throws Exception {
+    var desk = new Browser("clerk13");
+    desk.send(get("/become?deleted=1&user=uma14"));
+    assertThat(logins.devicesOf("uma14")).isEmpty();
+    assertThat(desk.page()).isEqualTo("nobody");
+  }
+
+  @Test
+  void signsOnAfterEndingItsOwnLogins() throws Exception {
+    var desk = new Browser("vera15");
+    desk.send(get("/sso?user=wim16&merged=1"));
+    assertThat(desk.page()).isEqualTo("wim16 on 1");
   }
 
   @Test
@@ -214,11 +244,12 @@ class DefaultsTest {
   void listsADeviceWhoseSecretThePreviousReleaseHasReplaced() throws Exception {
     new Browser("lee12");
     var key = "shop:login:" + logins.devicesOf("lee12").get(0).id();
-    server.send("SESSION.RENAME", key, "shop:login:d" + "0".repeat(31), "lee12");
+    var newKey = "shop:login:d" + "0".repeat(31);
+    server.send("SESSION.ENDOTHERS", "lee12", "PREFIX", "shop:login:", "CALLER", key, "lee12", "RENAME", key, newKey);
     // The stand-in takes every key that it has not ended for an existing one.
     var withoutUnknownKeys = new Records(
         (command, words) -> command.equals("EXISTS") ? 0L : server.send(command, words), properties);
-    assertThat(withoutUnknownKeys.list(new Identity("lee12", null), null).devices()).hasSize(1);
+    assertThat(withoutUnknownKeys.list(new Identity("lee12", null), List.of())).hasSize(1);
   }
 
   @Test
