@@ -130,7 +130,8 @@ class GuardsTest extends ShopTestCase
         User::open(2, 'bob');
         Route::get('/become/in/{guard}/{id}', fn ($guard, $id) => [auth($guard)->loginUsingId((int) $id)])->middleware('web');
         $this->visit('desk', '/login/ann?password=secret&guard=admin');
-        foreach (['/become/in/admin/2', '/become/in/web/1', '/confirm', '/others'] as $path) $this->visit('desk', $path)->assertOk();
+        Route::get('/confirm/and/end', fn () => [Logins::confirm(), Logins::endOthers()])->middleware('web');
+        foreach (['/become/in/admin/2', '/become/in/web/1', '/confirm/and/end'] as $path) $this->visit('desk', $path)->assertOk();
         $this->assertSame(['impersonation'], array_column(Logins::devicesOf(1), 'kind'));
     }
 

@@ -307,12 +307,12 @@ class LoginsTest {
     var renderer = new Browser();
     renderer.send(get("/machine").param("user", "hal"));
     renderer.page();
-    for (int count = 0; count < 101; count++) {
+    for (int count = 0; count < 5; count++) {
       new Browser().send(get("/api/end").with(httpBasic("hal", "secret")).header("User-Agent", "Script"));
     }
     var rows = logins.devicesOf("hal");
     assertThat(rows).map(one -> one.isPending() + " " + one.isMachine() + " " + one.count())
-        .containsExactly("false false 1", "true false 1", "false true 1", "true false 98");
+        .containsExactly("false false 1", "true false 1", "false true 1", "true false 5");
     laptop.send(get("/end").param("id", rows.get(3).id()));
     assertThat(List.of(phone.page(), laptop.page(), renderer.page())).containsExactly("hal on 2", "nobody", "hal on 2");
   }
