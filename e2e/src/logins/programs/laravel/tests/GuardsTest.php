@@ -135,6 +135,15 @@ class GuardsTest extends ShopTestCase
         $this->assertSame(['impersonation'], array_column(Logins::devicesOf(1), 'kind'));
     }
 
+    public function testLongChainOfImpersonations(): void
+    {
+        foreach (range(2, 35) as $id) User::open($id, "user$id");
+        Route::get('/become/them/all', fn () => array_map(Auth::loginUsingId(...), range(2, 35)))->middleware('web');
+        $this->logIn('desk');
+        $this->visit('desk', '/become/them/all')->assertOk();
+        $this->assertSame([true], $this->visit('desk', '/list')->assertOk()->json('*.isCurrent'));
+    }
+
     public function testLoginInAGuardOfTheSameUsersConfirmsNoPassword(): void
     {
         config(['auth.guards.admin.provider' => 'users']);
