@@ -82,10 +82,14 @@ describe('the pages of this repository', () => {
 
   it('have every page and heading that a message, a comment or a deployment file names', () => {
     const pattern = 'docs/[a-z/-]+\\.md(#[a-z0-9-]+)?';
-    const found = execFileSync('git', ['grep', '-ohE', pattern, '--', ':!*.md', ':!e2e/promises', ':!e2e/test/affected-tests.test.ts'], {
-      cwd: root,
-      encoding: 'utf8',
-    });
+    const found = execFileSync(
+      'git',
+      ['grep', '-ohE', pattern, '--', ':!*.md', ':!e2e/promises', ':!e2e/test/affected-tests.test.ts'],
+      {
+        cwd: root,
+        encoding: 'utf8',
+      },
+    );
     const named = new Set(found.trimEnd().split('\n'));
     assert.ok(named.has('docs/using/without-a-package.md#repair-a-wrong-policy'));
     const broken = [...named].filter((link) => {

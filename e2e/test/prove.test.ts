@@ -48,7 +48,7 @@ describe('npm run prove', function () {
     assert.equal(needsRelease.get('--smoke'), false);
     assert.deepEqual(
       jobs.filter(({ name }) => name === 'clocks').map(({ releaseCommit }) => releaseCommit !== ''),
-      [false, true, true],
+      [false, true],
     );
   });
 

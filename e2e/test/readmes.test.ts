@@ -140,7 +140,9 @@ describe('the manual and the READMEs of the stores', function () {
     it(`${page} has commands that work as they are copied, one after the other`, async () => {
       const commands = sessionCommands(page);
       assert.ok(commands.length > 1);
-      const { addresses } = cluster;
+      // The examples above leave logins without a user, which `delete --user` would report.
+      await using fresh = await LocalCluster.start();
+      const { addresses } = fresh;
       const shell = new Shell((options) =>
         // The third node where its address stands there, else the first.
         connectClient({ ...options, nodes: addresses.slice(options.nodes[0]?.endsWith(':7402') ? 2 : 0).slice(0, 1) }),

@@ -153,7 +153,8 @@ describe('the release check', () => {
     const [again, verdict] = await check(steps);
     assert.equal(again, 'exit 1: fails lacks mocha edits');
     const [, log = ''] =
-      /^flaky +fails: (.*)\nDOES NOT HOLD: 5 of 5 .* 1 of them only after failing/m.exec(verdict) ?? assert.fail(verdict);
+      /^flaky +fails: (.*)\nDOES NOT HOLD: 5 of 5 .* 1 of them only after failing/m.exec(verdict) ??
+      assert.fail(verdict);
     assert.match(readFileSync(log, 'utf8'), /^the reason$/m);
     assert.match(read('seeds'), /^(\d+)\n\1\n$/);
   });

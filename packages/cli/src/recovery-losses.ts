@@ -1,6 +1,7 @@
 /** Prints what `recover --until` and `recover --salvage` drop. IDs are quoted, so that each is unambiguous. */
 import type { Losses } from '@holdfast/node/offline';
-import { type Output, text } from './output.ts';
+import { printable } from './format.ts';
+import type { Output } from './output.ts';
 
 type Line = readonly [name: string, value: string];
 type Write = Losses['uncertainWrites'][number];
@@ -12,7 +13,11 @@ export function printLosses(output: Output, losses: Losses): void {
   if (lines.length === 0) lines.push(['dropped', 'nothing']);
   // Print row by row, because `output.fields` spreads its rows into `Math.max`, which fails for a very long list.
   const width = lines.reduce((widest, [name]) => Math.max(widest, name.length), 0);
-  for (const [name, value] of lines) output.fields([[output.isTTY ? name.padEnd(width) : name, text(value)]]);
+  for (const [name, value] of lines) {
+    // The quotes delimit IDs, so they are not escaped as in a table's cell. No value begins with a user's unquoted text.
+    const shown = printable(value);
+    output.fields([[output.isTTY ? name.padEnd(width) : name, { human: shown, plain: shown }]]);
+  }
 }
 
 function logLines({ entries, logProblem }: Losses): Line[] {

@@ -127,8 +127,7 @@ describe('the monitoring of proxies', () => {
     );
     assert.deepEqual(entries[newest[0]], newest);
     const lines = entries.map(([, , , args]) => args.join(' ')).join('\n');
-    for (const batch of ['redis-write', 'redis-read'])
-      assert.match(lines, new RegExp(`^${batch} report:.* db=3 `, 'm'));
+    for (const command of ['HSET', 'HGET']) assert.match(lines, new RegExp(`^${command} report:.* db=3 `, 'm'));
     redis.disconnect();
   });
 

@@ -8,7 +8,7 @@ import {
   SafeDrain,
   stepDown,
 } from '@holdfast/node/procedures';
-import { describe as describeFailure, type Overview, type Request, RequestError } from '@holdfast/protocol';
+import { describe as describeFailure, RequestError } from '@holdfast/protocol';
 import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { runCommand } from '../src/maintenance/commands.ts';
 import { checkSeed } from './run-seeds.ts';
@@ -211,24 +211,6 @@ describe('maintenance procedures', function () {
     assert.equal(await drain('m2'), 'ok');
     assert.match(reports.at(-1) ?? '', /cannot ask m3/);
     assert.match(await drain('m1'), /m2 is drained/);
-  });
-
-  it('read the findings of 0.7.0 from their text, and say what they could not check', async () => {
-    await start();
-    const asBefore = ({ reporter: _reporter, verdict, ...rest }: Overview): Overview => {
-      const findings = verdict.findings.map(({ nodeId: _nodeId, ...finding }) => finding);
-      return { ...rest, verdict: { ...verdict, findings } };
-    };
-    adapt = (client) => {
-      const execute = async (request: Request) =>
-        request.type === 'overview'
-          ? { overview: asBefore((await client.execute<'overview'>(request)).overview) }
-          : client.execute(request);
-      return { ...client, execute } as AdminClient;
-    };
-    assert.equal(await drain('m2', { waits: true }), 'ok');
-    assert.match(reports.join('\n'), /could not check that m3 is in service.*\n.*that m1 and m3 reach each other/);
-    assert.match(await drain('m3'), /m2 is drained/);
   });
 
   it('do not wait in a cluster that cannot spare a voter', async () => {

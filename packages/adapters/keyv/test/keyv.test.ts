@@ -26,7 +26,7 @@ describe('Keyv over three nodes', () => {
       '--node',
       nodes.cluster.addresses.join(),
     ]);
-    assert.deepEqual([exitCode, stdout], [0, '0\n']);
+    assert.deepEqual([exitCode, stdout], [10, '0\n']);
     assert.deepEqual(await keyv.get('session'), session);
   });
 

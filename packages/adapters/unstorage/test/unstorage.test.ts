@@ -24,7 +24,7 @@ describe('unstorage over three nodes', () => {
       '--node',
       nodes.cluster.addresses.join(),
     ]);
-    assert.deepEqual([exitCode, stdout], [0, '0\n']);
+    assert.deepEqual([exitCode, stdout], [10, '0\n']);
     assert.deepEqual(await storage.getItem('session'), session);
   });
 

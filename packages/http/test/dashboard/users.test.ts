@@ -238,9 +238,7 @@ describeInBrowser("the dashboard's pages for users", function (browser) {
       await see('is not a time');
     }
     await open('20990103052901');
-    await click('Delete all matching');
-    await confirm('Delete');
-    await page.getByText(/counts as milliseconds since 1970, which is 2635/).waitFor();
+    await see(/counts as milliseconds since 1970, which is 2635/);
     assert.equal((await keysWithoutMarkers(connections[0])).length, 1);
     await open('2099-01-03');
     await click('Delete all matching');

@@ -280,6 +280,9 @@ export class SessionCaller implements Caller {
         return (
           request.type === 'txn' || 'sessions.commandWorkBytes' in thresholds || inputBytesMax === limits.valueBytesMax
         );
+      case 'NOT_SUPPORTED':
+        // The key may have become a stream, which `read-members` refuses if `entriesOnly` is omitted.
+        return request.type === 'read-members' && request.entriesOnly === undefined;
       case 'VALIDATION':
         return isWrite(request) || request.type === 'read-members';
       default:

@@ -201,6 +201,7 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
     return {
       ...{ type: 'read-members', id, stale: stale(inputs) },
       ...{ offset: inputs.random.below(3), limit: 1 + inputs.random.below(8) },
+      ...(inputs.session(id)?.tree?.kind === 'stream' && { entriesOnly: false }),
     };
   },
   list: (inputs) => ({

@@ -8,7 +8,7 @@ from django.core import checks
 
 from .._errors import ConfigurationError
 from ._session import WRONG_ENGINE
-from ._settings import OWN_ENGINE, SETTING, get_logins, is_test_with_stand_in, option, wrapped_store
+from ._settings import OWN_ENGINE, get_logins, is_test_with_stand_in, wrapped_store
 
 
 def check_settings(**_: object) -> list[checks.CheckMessage]:

@@ -56,9 +56,8 @@ class TransitionTest extends ShopTestCase
         $this->requireServer();
         file_put_contents('users.csv', "id\n" . str_repeat("1\n", 150) . "1st\n");
         $this->artisan('holdfast:transition --ids=users.csv')->expectsOutputToContain('line 152')->assertFailed();
-        $this->assertSame(0, Holdfast\Laravel\Logins::endAll(1));
-        file_put_contents('users.csv', "\"id\",\"name\"\r\n\"1\",\"ann\"\r\n");
+        file_put_contents('users.csv', "\"id\",\"name\"\r\n\"2\",\"bob\"\r\n");
         $this->artisan('holdfast:transition --ids=users.csv')->assertSuccessful();
-        $this->assertSame(1, Holdfast\Laravel\Logins::endAll(1));
+        $this->assertSame([0, 1], array_map(Holdfast\Laravel\Logins::endAll(...), [1, 2]));
     }
 }
