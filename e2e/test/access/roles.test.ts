@@ -209,7 +209,8 @@ describe('the audit log and token metrics', function () {
     await Promise.all([shop.native.get('shop:1'), shop.http('GET /v1/sessions/shop:1'), shop.redis.get('shop:1')]);
     await cluster.root.redis.flushall();
 
-    const records = cluster.auditRecords;
+    // A client of another test, whose node has stopped, may reach this one if it has got the same port.
+    const records = cluster.auditRecords.filter(({ token }) => token !== null);
     // A proxy logs an administrative command, and so does the node that executes it.
     const flushes = new Array(isThroughProxy ? 2 : 1).fill('root flushall');
     assert.deepEqual(
