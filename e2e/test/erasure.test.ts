@@ -1,5 +1,7 @@
 /** After the runbook for an erasure request and the retention period, nothing returns the user's data. */
 import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { withThresholds } from '../../packages/base/src/index.ts';
 import type { EmbeddedNode } from '../../packages/node/src/index.ts';
@@ -41,7 +43,7 @@ async function sources(node: EmbeddedNode, redis: Redis): Promise<string[]> {
 for (const backend of ['disk', 'memory']) {
   describe(`an erasure with --backend ${backend}`, () => {
     const listen = '127.0.0.1:0';
-    const { start, stopAll } = useRealNodes({
+    const { directory, start, stopAll } = useRealNodes({
       ...{ listen, http: { listen }, redis: { listen }, backend, diskReserveBytes: 0 },
       ...{ historyRetentionMs: RETENTION_MS, slowlogThresholdMs: 0 },
     });
@@ -75,7 +77,7 @@ for (const backend of ['disk', 'memory']) {
         await withNode(async (node, redis) => assert.deepEqual(await sources(node, redis), []));
       }));
 
-    it('of the whole history lasts when the history is turned on again', () =>
+    it('of the whole history lasts when the history is turned on again, and when the engine is rebuilt', () =>
       withThresholds({ 'sessions.eventAgeMsMin': 0 }, async () => {
         const withRetention = async <T>(
           historyRetentionMs: number,
@@ -98,6 +100,13 @@ for (const backend of ['disk', 'memory']) {
         assert.deepEqual(await withRetention(DAY_MS, sources), []);
         await withRetention(0, logInAndOut);
         assert.deepEqual(await withRetention(DAY_MS, sources), []);
+        const loseEngine = () => rm(join(directory, 'n1', 'engine'), { recursive: true, force: true });
+        await loseEngine();
+        assert.deepEqual(await withRetention(DAY_MS, sources), []);
+        await withRetention(DAY_MS, logInAndOut);
+        await loseEngine();
+        const { items } = await withRetention(DAY_MS, (node) => node.client().endedSessions(USER));
+        assert.equal(items.length, 1, 'the later ending is replayed');
       }));
   });
 }

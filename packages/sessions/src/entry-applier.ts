@@ -42,6 +42,7 @@ interface ApplierParts {
   /** Frees memory by evicting cached records. No command may be running. */
   readonly memory: { freeMemory(): void };
   readonly observer: ApplyObserver | undefined;
+  readonly erasedIndex: LogIndex;
 }
 
 /**
@@ -72,7 +73,7 @@ export class EntryApplier {
       this.#advance(index, term);
       return { index, header: undefined, commands: [], replies: [], workBytes: 0 };
     }
-    const { context, clients, events, memory, observer } = this.#parts;
+    const { context, clients, events, memory, observer, erasedIndex } = this.#parts;
     const { state, times, versions, work } = context;
     const { header, commands } = decodeBatch(payload, versions.max);
     // All are decoded before one is run: an unknown command must not leave half an entry applied.
@@ -112,6 +113,10 @@ export class EntryApplier {
       }
     }
     afterEntry(context, events, revisionMax);
+    if (index <= erasedIndex) {
+      context.history.erase();
+      events.erasedRevision = state.revision;
+    }
     memory.freeMemory();
     this.#isApplying = false;
     this.#advance(index, term);

@@ -92,8 +92,8 @@ export class SessionMachine {
     this.#lazyRecords = new LazyRecords(records);
     const history = new SessionHistory(state, loaded.history, options.history, yieldTurn);
     this.history = history;
-    const erasedRevision = options.history === undefined ? 0 : history.floorRevision;
-    this.#events = new EventLog(state.revision, events, options.history?.retentionMs, erasedRevision);
+    this.#events = new EventLog(state.revision, events, options.history?.retentionMs);
+    if (options.history !== undefined) this.#events.erasedRevision = history.floorRevision;
     const staging = new RestoreStaging(store.tables.system);
     const kept = {
       state,
@@ -119,7 +119,8 @@ export class SessionMachine {
     this.restores = new Restores({ ...kept, ...this.#reading, staging, flush: () => this.flush() });
     this.#runner = new CommandRunner(this.#context, changes);
     const applied = { context: this.#context, clients, events: this.#events, restores: this.restores };
-    this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer: options.observer });
+    const { observer, erasedIndex = 0 } = options;
+    this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer, erasedIndex });
     this.#lister = new Lister({ records, userIndexes, shards: this.shards, cursorSecret, yieldTurn });
     this.treeCheck = new TreeCheck(state, records, yieldTurn, hashBytes);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());

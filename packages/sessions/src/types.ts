@@ -135,6 +135,8 @@ export interface SessionMachineOptions {
   readonly hashBytes: (bytes: Uint8Array, seed: number) => number;
   /** The limits of the history of ended sessions. Default: those of the stored history, or none if there is none. */
   readonly history?: HistoryLimits | undefined;
+  /** The history of the log entries up to this index was erased, so replaying them adds nothing to it. Default 0. */
+  readonly erasedIndex?: LogIndex;
   /** The cluster ID, by which list cursors from other clusters are rejected. */
   readonly cursorSecret?: string;
   /** Lets other work run between two slices of a long job. Default: a turn of the microtask queue. */

@@ -1,6 +1,6 @@
 import type { Meters } from '@holdfast/monitoring';
 import { problemOf, RequestError } from '@holdfast/protocol';
-import type { LogIndex, SnapshotMeta } from '@holdfast/raft';
+import type { SnapshotMeta } from '@holdfast/raft';
 import type { SessionMachine } from '@holdfast/sessions';
 import { type Engine, type SnapshotFiles, StorageError } from '@holdfast/storage';
 import type { Timer } from '../time/clock.ts';
@@ -49,19 +49,11 @@ export class StateKeeper {
   #isRequired = false;
   #isSpaceWanted = false;
   #isStopped = false;
-  /**
-   * Without a durable engine, a start replays the log after the last snapshot file, which would bring back an erased history.
-   * So a node whose history is turned off writes that file once it has applied its log up to this index, and when it stops.
-   */
-  readonly #erasedIndex: LogIndex | undefined;
-  #isErasureRequested = false;
 
   constructor(ports: StateKeeperPorts) {
     this.#ports = ports;
     this.#pace = new CheckpointPace(ports);
     this.#retention = new LogRetention(ports);
-    const mayReplayHistory = ports.engine.kind === 'memory' && ports.machine().history.isTurnedOff;
-    this.#erasedIndex = mayReplayHistory ? ports.log.lastIndex() : undefined;
     this.watch(ports.machine());
   }
 
@@ -148,9 +140,8 @@ export class StateKeeper {
         .flush({ compacts: false })
         .catch(() => {});
     await this.abandon();
-    const erases = this.#erasedIndex !== undefined && this.#ports.log.noSpace === undefined;
     try {
-      await this.exclusively(() => this.#checkpoint(erases ? 'required' : 'routine'));
+      await this.exclusively(() => this.#checkpoint('routine'));
     } catch (error) {
       if (!isNoSpace(error)) throw error;
     }
@@ -173,8 +164,6 @@ export class StateKeeper {
     const { machine, log } = this.#ports;
     if (log.noSpace !== undefined) void log.makeSpare();
     this.#retention.onTick();
-    if (!this.#isErasureRequested && machine().appliedIndex >= (this.#erasedIndex ?? Number.POSITIVE_INFINITY))
-      this.#isErasureRequested = this.#isRequired = true;
     // A checkpoint that was already running may have freed the space.
     this.#isSpaceWanted &&= this.#retention.canShrink;
     const isDue = this.#pace.isDue || this.#pace.isOverdue || machine().history.hasUnsavedCopy;

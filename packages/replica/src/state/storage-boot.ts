@@ -93,7 +93,8 @@ export async function openStorage(ports: StorageBootPorts, record: NodeRecord): 
   });
   try {
     const snapshotFiles = await openSnapshotFiles(ports, record);
-    const machineOptions = machineOptionsOf(ports, record);
+    const erasedIndex = Math.min(record.erasedIndex ?? 0, log.lastIndex());
+    const machineOptions = { ...machineOptionsOf(ports, record), erasedIndex };
     const state = await openState(ports, record, log, snapshotFiles, machineOptions);
     const peerMemory = await PeerMemoryFile.open({ disk, directory: directory.path, hashBytes });
     const { bootCounter } = record;
@@ -137,7 +138,7 @@ async function openState(
   const { backend } = record;
   const engineOptions = { backend, directory: directory.engineDirectory, compression, sealing: encryption, yieldTurn };
   if (isStored(engineOptions)) await settleConversion(ports, engineOptions);
-  const kept = await openExisting(ports, engineOptions, log, snapshotFiles, options);
+  const kept = await openExisting(ports, engineOptions, log, options);
   return kept ?? rebuild(ports, engineOptions, log, snapshotFiles, options);
 }
 
@@ -256,7 +257,6 @@ async function openExisting(
   ports: StorageBootPorts,
   engineOptions: EngineOptions,
   log: Log,
-  snapshotFiles: SnapshotFiles,
   options: SessionMachineOptions,
 ): Promise<OpenedState | undefined> {
   const { directory, report = () => {} } = ports;
@@ -268,11 +268,6 @@ async function openExisting(
   let engine: Engine | undefined;
   try {
     engine = await (ports.openEngine ?? openEngine)(engineOptions);
-    // The memory engine starts from its snapshot file even if the log alone would do, which would replay an erased history.
-    if (engine.kind === 'memory' && coveredByLog(snapshotFiles, log).length > 0) {
-      await engine.close();
-      return undefined;
-    }
     const isConverted = hasRowLayout(engine);
     if (isConverted) engine = await openConverted(ports, engine, engineOptions, options);
     const machine = await SessionMachine.open(engine, options);

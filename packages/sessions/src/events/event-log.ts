@@ -37,7 +37,8 @@ export class EventLog {
   readonly #changes: EventRing;
   readonly #touches: EventRing;
   readonly #retentionMs: number;
-  readonly #erasedRevision: number;
+  /** The history has no endings up to this revision, so its retention does not cover their events. */
+  erasedRevision = 0;
   #revision = 0;
   /** The order of the next event within `#revision`. */
   #order = 0;
@@ -46,16 +47,9 @@ export class EventLog {
    * @param revision the state's current revision
    * @param loaded the stored events; without them, the log begins after `revision`
    * @param retentionMs that of the history of ended sessions. Default: no age limit, as for an offline command.
-   * @param erasedRevision the history has no endings up to this revision, so its retention does not cover their events
    */
-  constructor(
-    revision: number,
-    loaded: LoadedEvents | undefined,
-    retentionMs = Number.POSITIVE_INFINITY,
-    erasedRevision = 0,
-  ) {
+  constructor(revision: number, loaded: LoadedEvents | undefined, retentionMs = Number.POSITIVE_INFINITY) {
     this.#retentionMs = retentionMs;
-    this.#erasedRevision = erasedRevision;
     const start = cursorAfterRevision(revision);
     const [changesFrom, touchesFrom] = loaded?.keptFrom ?? [start, start];
     this.#changes = new EventRing(eventKinds.change, changesFrom, keptEvents);
@@ -80,7 +74,7 @@ export class EventLog {
   /** Drops the events that are beyond the age limit at this log time. */
   dropOld(nowMs: number): void {
     const isOld = (timeMs: number, revision: number): boolean =>
-      (nowMs - timeMs > this.#retentionMs || revision <= this.#erasedRevision) && ageMsMin.isExceededBy(nowMs - timeMs);
+      (nowMs - timeMs > this.#retentionMs || revision <= this.erasedRevision) && ageMsMin.isExceededBy(nowMs - timeMs);
     this.#changes.dropWhile(isOld);
     this.#touches.dropWhile(isOld);
   }

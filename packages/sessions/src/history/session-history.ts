@@ -38,8 +38,6 @@ export interface LocalScan extends Period, ScanResult {}
 export class SessionHistory {
   readonly limits: HistoryLimits;
   readonly isEnabled: boolean;
-  /** Whether the given limits disable it, and not only the lack of any. */
-  readonly isTurnedOff: boolean;
   readonly #state: Pick<MachineState, 'revision' | 'logTimeMs' | 'version'>;
   readonly #yieldTurn: () => Promise<void>;
   /** Oldest first. No two have an ending in common. */
@@ -51,7 +49,7 @@ export class SessionHistory {
   #unwrittenBytes = 0;
   #hasUnsavedCopy = false;
   #isHandedOver = false;
-  readonly #periods: Periods;
+  #periods: Periods;
   /** The keys of stored rows that the next checkpoint deletes. */
   #obsolete: Uint8Array[];
   /** The position of the last ending. */
@@ -69,7 +67,6 @@ export class SessionHistory {
     this.#yieldTurn = yieldTurn;
     this.limits = limits ?? stored.limits ?? off;
     this.isEnabled = isEnabledBy(this.limits);
-    this.isTurnedOff = limits !== undefined && !this.isEnabled;
     this.#pages = [...stored.pages];
     this.#obsolete = [...stored.unusable];
     for (const page of stored.pages) this.#sizeBytes += page.sizeBytes + PAGE_OVERHEAD_BYTES;
@@ -129,6 +126,13 @@ export class SessionHistory {
     if (!this.#periods.hasBegun) this.#periods.begin(Math.max(timeMs, this.#state.logTimeMs + 1));
     if (timeMs - this.#openedAtMs > PAGE_SHARE * this.limits.retentionMs) this.#closePage();
     this.#trim(timeMs);
+  }
+
+  /** Drops all endings so far. They are not copied back from other members. */
+  erase(): void {
+    const { revision } = this.#state;
+    while (this.#pages.length > 0) this.#dropOldest();
+    this.#periods = new Periods(revision, [{ afterRevision: revision, revision: Number.POSITIVE_INFINITY, sinceMs: null }]);
   }
 
   /** Records that the running command has ended a session, unless it has no user. */
