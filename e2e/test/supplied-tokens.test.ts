@@ -66,6 +66,21 @@ describe('a token that the operator supplies', function () {
     assert.deepEqual([(await runAs(file, 'count')).code, (await runAs(renewed, 'count')).code], [7, 0]);
   });
 
+  it('stays revoked in a new cluster that gets a backup, whether the full or an incremental one has the revocation', async () => {
+    const backup = join(cluster.directory, 'chain');
+    const creates: string[] = [];
+    for (const name of ['early', 'late', 'kept'])
+      creates.push(`token create ${name} --role app --from-file ${await generate(name)}`);
+    const steps = ['token revoke early', `backup create ${backup}`, 'token revoke late', `backup create ${backup} --incremental`];
+    for (const line of [...creates, ...steps]) assert.equal((await runAs(secret, line)).code, 0, line);
+    await using other = await ClusterProcess.start(0);
+    await other.add(['--token-file', secret]);
+    const run = (line: string) => holdfast([...line.split(' '), '--token-file', secret, '--node', other.addresses.join()]);
+    assert.equal((await run(`restore ${backup}`)).code, 0);
+    const results = await Promise.all(creates.map(run));
+    assert.deepEqual(results.map(({ stdout }) => stdout), ['revoked early\n', 'revoked late\n', 'created kept\n']);
+  });
+
   it('is not revived after it has expired', async () => {
     const create = `token create old --role read --json --from-file ${await generate('old')} --expires`;
     assert.equal(JSON.parse((await runAs(secret, `${create} 1ms`)).stdout).created, true);

@@ -40,6 +40,8 @@ export interface StateAtPoint
   /** Log entries up to this index are fully included. */
   readonly index: number;
   readonly settings: ClusterSettings;
+  /** Their fingerprints. */
+  readonly revokedTokens: Uint8Array;
   /**
    * Yields the sessions in chunks. Some checks run after the last chunk, so commit the restore only once the iteration
    * has ended.
@@ -69,7 +71,7 @@ export async function stateAt(
   try {
     const problems = problemsOf(replay);
     const index = machine.appliedIndex - (Number.isFinite(point.revisionMax) ? 1 : 0);
-    const info = { ...machine.info, index, settings: settingsOf(machine) };
+    const info = { ...machine.info, index, settings: settingsOf(machine), revokedTokens: machine.revokedTokens.export() };
     if (salvage) {
       await machine.flush();
       const checkpoint = readCheckpoint(replay.engine, checksum);
@@ -89,8 +91,8 @@ async function stateOfFull({ backup, host }: ReplaySource, full: BackupPart, sal
   const read = () => backup.read(full);
   const close = () => Promise.resolve();
   const { revision, index, logTimeMs, sessions } = full;
-  const { sizeBytes, wallOffsetMs, settings } = await snapshotInfo(read(), checksum);
-  const info = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes, settings };
+  const { sizeBytes, wallOffsetMs, settings, revokedTokens } = await snapshotInfo(read(), checksum);
+  const info = { revision, index, logTimeMs, wallOffsetMs, sessions, sizeBytes, settings, revokedTokens };
   if (salvage)
     return salvaged(host, info, await salvageSnapshot(read, checksum), { problems: [], lostWrites: [] }, close);
   async function* chunks(skipsPlain?: boolean): AsyncGenerator<RestoreChunk> {

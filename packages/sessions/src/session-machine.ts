@@ -215,6 +215,10 @@ export class SessionMachine {
     return this.#state.tokens;
   }
 
+  get revokedTokens(): Pick<MachineState['revokedTokens'], 'export'> {
+    return this.#state.revokedTokens;
+  }
+
   get policies(): Pick<MachineState['policies'], 'all' | 'list' | 'observe' | 'policyOf'> {
     return this.#state.policies;
   }
@@ -417,7 +421,7 @@ export class SessionMachine {
   /**
    * Streams the whole state at one applied index from a frozen view, while applying continues. Always call `release`,
    * even if the chunks were not read to the end.
-   * @param options.withoutMembers for a backup: omits the members, tokens and requests to retain the log
+   * @param options.withoutMembers for a backup: omits the members, the tokens' verifiers and requests to retain the log
    * @throws as `flush`, or NOT_READY while a restore is partly applied. Reading the chunks may throw `ENGINE_DAMAGED`.
    */
   async snapshotChunks(options: SnapshotOptions = {}): Promise<StateSnapshot> {

@@ -15,7 +15,7 @@ import {
   type TokenRecord,
   tokenRecordPart,
 } from '@holdfast/protocol';
-import type { RevokedTokens } from './revoked-tokens.ts';
+import { fingerprintOf, RevokedTokens } from './revoked-tokens.ts';
 
 export class TokenTable {
   readonly #byName = new Map<string, TokenRecord>();
@@ -70,6 +70,21 @@ export class TokenTable {
 
   revoke({ name }: RevokeTokenCommand, revoked: RevokedTokens | undefined): { readonly revoked: boolean } {
     return { revoked: this.#remove(name, revoked) };
+  }
+
+  /** Revokes the tokens that a backup knows as revoked, whether they are listed here or not. */
+  revokeAll(fingerprints: Uint8Array, revoked: RevokedTokens): void {
+    const inherited = new RevokedTokens(fingerprints);
+    revoked.inherit(fingerprints);
+    for (const token of this.#byName.values()) if (inherited.has(token)) this.#byName.delete(token.name);
+  }
+
+  /** A copy for a full backup. It verifies no client and proves no node, but a replayed revocation finds its fingerprint. */
+  withoutVerifiers(): TokenTable {
+    const table = new TokenTable();
+    for (const token of this.#byName.values())
+      table.#add({ ...token, storedKey: fingerprintOf(token), serverKey: new Uint8Array(0) });
+    return table;
   }
 
   #remove(name: string, revoked: RevokedTokens | undefined): boolean {

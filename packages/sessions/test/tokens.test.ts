@@ -94,6 +94,10 @@ describe('token table', () => {
 describe('a token that has ended', () => {
   const revoke = (name: string) => ({ type: 'revoke-token', name }) as const;
   const secretOf = (text: string) => verifierOf(Buffer.from(text));
+  const restoreWith = (...tokens: CreateTokenCommand[]) => {
+    const revokedTokens = Buffer.concat(tokens.map(({ storedKey }) => storedKey.subarray(0, 16)));
+    return { type: 'restore-begin', restoreId: 'r', mode: 'merge', deletedAfter: null, revokedTokens } as const;
+  };
 
   function assertRefused(node: Driven, timeMs: number, command: CreateTokenCommand): void {
     const tokens = node.machine.tokens.list();
@@ -111,6 +115,28 @@ describe('a token that has ended', () => {
     assertRefused(node, 13, create('web'));
   });
 
+  it('is revoked by a restore whose backup has its fingerprint, but not before version 11', async () => {
+    const [listed, unlisted] = [create('listed', secretOf('a')), create('unlisted', secretOf('b'))];
+    const node = await open(sinceVersion.revokedTokens);
+    node.applyAll(10, [listed, create('web')]);
+    node.done(11, restoreWith(listed, unlisted));
+    assert.deepEqual(node.machine.tokens.list().map(({ name }) => name), ['web']);
+    for (const token of [listed, unlisted]) assertRefused(node, 12, token);
+    const held = await open(sinceVersion.revokedTokens - 1);
+    assert.equal(held.failed(11, restoreWith(listed)).code, 'NOT_SUPPORTED');
+    assert.throws(() => checkCommand({ ...restoreWith(), revokedTokens: new Uint8Array(17) }), /malformed/);
+  });
+
+  it('leaves no verifier in a full backup', async () => {
+    const [node, token] = [await open(sinceVersion.revokedTokens), create('web')];
+    node.done(10, token);
+    const backup = await node.machine.snapshotChunks({ withoutMembers: true });
+    const restored = await SessionMachine.install(new TinyEngine(), backup.chunks, options);
+    await backup.release();
+    const { storedKey, serverKey } = restored.tokens.get('web') ?? assert.fail();
+    assert.deepEqual([[...storedKey], serverKey.length], [[...token.storedKey.subarray(0, 16)], 0]);
+  });
+
   it('stays expired, also after it has made room for another', async () => {
     const node = await open(sinceVersion.revokedTokens);
     for (let i = 0; i < TOKENS_MAX; i++) node.done(10, create(`t${i}`, { validMs: i < 2 ? 10 : null }));
@@ -122,7 +148,7 @@ describe('a token that has ended', () => {
     for (const name of ['t0', 't1']) assertRefused(node, 21, create(name));
   });
 
-  it('is remembered in a snapshot until 10,000 later ones have ended, but not in a full backup', async () => {
+  it('is remembered in a snapshot until 10,000 later ones have ended', async () => {
     const node = await open(sinceVersion.revokedTokens);
     const numbered = (number: number): CreateTokenCommand => {
       const storedKey = Buffer.alloc(32, `${number}.`);
@@ -133,11 +159,7 @@ describe('a token that has ended', () => {
     const { chunks } = await takeSnapshot(node.machine);
     const member = await SessionMachine.install(new TinyEngine(), each(chunks), options);
     assert.equal(member.stateHash(), node.machine.stateHash());
-    const backup = await node.machine.snapshotChunks({ withoutMembers: true });
-    let sizeBytes = 0;
-    for await (const { length } of backup.chunks) sizeBytes += length;
-    await backup.release();
-    assert.ok(Buffer.concat(chunks).length - sizeBytes >= 16 * REVOKED_TOKENS_MAX);
+    node.done(10, restoreWith(numbered(0), numbered(REVOKED_TOKENS_MAX)));
     for (const number of [1, REVOKED_TOKENS_MAX]) assertRefused(node, 11, numbered(number));
     node.done(11, numbered(0));
   });

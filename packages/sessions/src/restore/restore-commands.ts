@@ -56,7 +56,7 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
     // revision only by replaying the backup's log.
     restore.deletedAfter = Math.min(restore.deletedAfter ?? revision, deletedAfter ?? revision);
     restore.timeMs = times.timeMs;
-    return done('restore-begin', { nextChunk: 0 });
+    return begun(state, command);
   }
   if (restore !== null && restore.phase !== 'done') {
     if (restore.phase !== 'staging' || !restoreIdleMs.isReachedBy(times.timeMs - restore.timeMs)) {
@@ -74,6 +74,11 @@ export function runRestoreBegin(context: Context, command: RestoreBeginCommand):
   state.restore = { id, mode, deletedAfter, phase: 'staging', timeMs, ...counts, collections, generation: null };
   if (isNonBlocking) beginGeneration(state, state.restore);
   state.restore.hasNoCollections = true;
+  return begun(state, command);
+}
+
+function begun(state: MachineState, { revokedTokens }: RestoreBeginCommand): Reply {
+  if (revokedTokens !== undefined) state.tokens.revokeAll(revokedTokens, state.revokedTokens);
   return done('restore-begin', { nextChunk: 0 });
 }
 

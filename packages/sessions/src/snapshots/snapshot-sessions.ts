@@ -59,11 +59,11 @@ function withReads(item: Uint8Array, access: Uint8Array): Uint8Array {
 export async function snapshotInfo(
   chunks: AsyncIterable<Uint8Array>,
   hashBytes: HashBytes,
-): Promise<StateInfo & { readonly settings: ClusterSettings }> {
+): Promise<StateInfo & { readonly settings: ClusterSettings; readonly revokedTokens: Uint8Array }> {
   for await (const { kind, payload } of verifiedItems(preambles.state, chunks, hashBytes)) {
     if (kind !== itemKinds.state) continue;
     const state = decodeState(payload);
-    return { ...infoOf(state), settings: settingsOf(state) };
+    return { ...infoOf(state), settings: settingsOf(state), revokedTokens: state.revokedTokens.export() };
   }
   throw damagedSnapshot('the state record is missing');
 }

@@ -10,7 +10,6 @@ import { MemberTable } from '../member-table.ts';
 import { isAccessOf } from '../records/access-table.ts';
 import { hasStoredChunks, isMoving } from '../restore/restore-state.ts';
 import { isDropped, TOMBSTONE_BYTES, tombstoneIn } from '../restore/tombstones.ts';
-import { RevokedTokens } from '../revoked-tokens.ts';
 import { TokenTable } from '../token-table.ts';
 import type { MachineVersions } from '../versions.ts';
 import { type BlockTable, writeBlockItems } from './block-items.ts';
@@ -58,8 +57,7 @@ export function takeSnapshot(view: CheckpointView, ports: ReadingPorts, options:
   if (options.withoutMembers) {
     state.members = new MemberTable(nobody);
     state.holds = [];
-    state.tokens = new TokenTable();
-    state.revokedTokens = new RevokedTokens();
+    state.tokens = state.version >= sinceVersion.revokedTokens ? state.tokens.withoutVerifiers() : new TokenTable();
   }
   async function* chunks(): AsyncGenerator<Uint8Array> {
     const writer = new SnapshotItemWriter(ports.hashBytes);

@@ -16,10 +16,11 @@ import {
   text,
   trailing,
 } from '../../bytes/parts.ts';
-import { tooLarge } from '../../errors.ts';
+import { invalid, tooLarge } from '../../errors.ts';
 import { checkCount, checkText } from '../../limits/check-values.ts';
 import { limits } from '../../limits/limits.ts';
 import { sinceVersion } from '../../machine-versions.ts';
+import { REVOKED_TOKENS_MAX, TOKEN_FINGERPRINT_BYTES } from '../cluster/tokens.ts';
 import { administration, query, write } from '../definition.ts';
 
 /**
@@ -39,6 +40,8 @@ export interface RestoreBeginCommand {
    * except before state machine version 5 in a restore whose commit blocks the cluster.
    */
   readonly deletedAfter: number | null;
+  /** The fingerprints of the backup's revoked tokens, which this cluster revokes too. From state machine version 11. */
+  readonly revokedTokens?: Uint8Array | undefined;
 }
 
 export const restoreBegin = write({
@@ -47,15 +50,20 @@ export const restoreBegin = write({
   access: 'admin',
   keys: 'all',
   since: 1,
+  sinceOf: ({ revokedTokens }: RestoreBeginCommand) => (revokedTokens === undefined ? 1 : sinceVersion.revokedTokens),
   grows: true,
   ...administration,
   request: request<RestoreBeginCommand>('restore-begin', {
     restoreId: text,
     mode: choice('replace', 'merge'),
     deletedAfter: integerOrNull,
+    revokedTokens: trailing(bytes),
   }),
-  check({ restoreId, deletedAfter }) {
+  check({ restoreId, deletedAfter, revokedTokens }) {
     checkRestoreId(restoreId);
+    const revoked = (revokedTokens?.length ?? 0) / TOKEN_FINGERPRINT_BYTES;
+    if (!Number.isInteger(revoked) || revoked > REVOKED_TOKENS_MAX)
+      throw invalid('the list of revoked tokens is malformed', 'use holdfast restore');
     if (deletedAfter !== null) checkCount(deletedAfter, 'the revision of the backup');
   },
   answer: response<{ readonly nextChunk: number }>({ nextChunk: integer }),

@@ -26,6 +26,8 @@ const basicRoles = tokenRoles.filter((role) => role !== 'helpdesk');
 export const TOKENS_MAX = 256;
 /** How many revoked tokens the cluster remembers. */
 export const REVOKED_TOKENS_MAX = 10_000;
+/** A token's fingerprint is half of its `storedKey`. That tells tokens apart, and is of no use for authentication. */
+export const TOKEN_FINGERPRINT_BYTES = 16;
 
 /** `root` and `local` stand for callers without a named token, and `default` is Redis's default user. */
 export const reservedTokenNames: readonly string[] = ['root', 'local', 'default'];
