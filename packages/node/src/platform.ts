@@ -64,6 +64,8 @@ export interface Instruments {
   readonly storage?: Partial<StorageBootPorts>;
   readonly settings?: Partial<ReplicaSettings>;
   readonly collectionPageBytes?: number;
+  /** An empty node without `--join` does not first wait for the probes of an existing cluster. */
+  readonly bootstrapsAtOnce?: boolean;
   /** Called before the node's replica starts, and again at each in-process restart. */
   readonly onMember?: (member: MemberInternals) => void;
   readonly raftTap?: RaftTap;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { Incarnation } from '../../simulation/src/cluster/incarnation.ts';
 import { configOf, platformOf } from '../../simulation/src/cluster/platform.ts';
+import type { NodeConfig } from '../src/config.ts';
 import { startNodeOn } from '../src/node.ts';
 import { silentLog } from './silent-log.ts';
 
@@ -78,5 +79,30 @@ describe('members that moved', () => {
     await cluster.serve(start(2, 22, 21), start(1, 21), cluster.node(3));
     const refusal = `node at ${addressOf(2)}: it belongs to cluster ${otherId}, not ${world.identities.clusterId}`;
     assert.ok(cluster.node(3).log.join().includes(refusal), cluster.node(3).log.join('\n'));
+  });
+});
+
+describe('an empty node without --join', () => {
+  function startEmpty(cluster: ScriptedCluster, host: number, config: Partial<NodeConfig> = {}) {
+    const { world } = cluster;
+    const { machine } = cluster.node(4);
+    machine.move(`10.0.0.${host}`);
+    const platform = platformOf(world, machine, new Incarnation(world.scheduler), { report: silentLog, isCopy: true });
+    const waiting = { ...platform, instruments: { ...platform.instruments, bootstrapsAtOnce: false } };
+    return cluster.complete(startNodeOn(waiting, { ...configOf(world, machine), join: [], log: silentLog, ...config }));
+  }
+
+  it('starts no cluster at the address of a lost member, however long that has been down, unless it is told to', async () => {
+    const cluster = await new ScriptedCluster().grow(3);
+    cluster.node(1).machine.kill();
+    await cluster.run(35_000);
+    await assert.rejects(startEmpty(cluster, 1), /an existing cluster is looking for its member at 10.0.0.1:7400/);
+    const { clusterId } = await startEmpty(cluster, 1, { join: [addressOf(1)], expect: 1 });
+    assert.notEqual(clusterId, cluster.world.identities.clusterId);
+  });
+
+  it('starts a cluster at any other address', async () => {
+    const cluster = await new ScriptedCluster().grow(1);
+    assert.notEqual((await startEmpty(cluster, 9)).clusterId, cluster.world.identities.clusterId);
   });
 });

@@ -18,7 +18,7 @@ const PAUSE_MS_MAX = 2_000;
  * The longest pause between searches while there is a leader. It is long because a missing member may be gone for good,
  * and its address reassigned.
  */
-const LED_PAUSE_MS_MAX = 15_000;
+export const LED_PAUSE_MS_MAX = 15_000;
 const REST_MS = 1_000;
 
 export interface MemberFinderPorts {

@@ -136,6 +136,8 @@ export function platformOf(world: World, hardware: Hardware, incarnation: Incarn
         checkpointBytes: profile.checkpointBytes,
       },
       collectionPageBytes: profile.pageBytes,
+      // The wait would take most of a run.
+      bootstrapsAtOnce: true,
     },
   };
 }
