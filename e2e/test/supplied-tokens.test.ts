@@ -71,14 +71,23 @@ describe('a token that the operator supplies', function () {
     const creates: string[] = [];
     for (const name of ['early', 'late', 'kept'])
       creates.push(`token create ${name} --role app --from-file ${await generate(name)}`);
-    const steps = ['token revoke early', `backup create ${backup}`, 'token revoke late', `backup create ${backup} --incremental`];
+    const steps = [
+      'token revoke early',
+      `backup create ${backup}`,
+      'token revoke late',
+      `backup create ${backup} --incremental`,
+    ];
     for (const line of [...creates, ...steps]) assert.equal((await runAs(secret, line)).code, 0, line);
     await using other = await ClusterProcess.start(0);
     await other.add(['--token-file', secret]);
-    const run = (line: string) => holdfast([...line.split(' '), '--token-file', secret, '--node', other.addresses.join()]);
+    const run = (line: string) =>
+      holdfast([...line.split(' '), '--token-file', secret, '--node', other.addresses.join()]);
     assert.equal((await run(`restore ${backup}`)).code, 0);
     const results = await Promise.all(creates.map(run));
-    assert.deepEqual(results.map(({ stdout }) => stdout), ['revoked early\n', 'revoked late\n', 'created kept\n']);
+    assert.deepEqual(
+      results.map(({ stdout }) => stdout),
+      ['revoked early\n', 'revoked late\n', 'created kept\n'],
+    );
   });
 
   it('is not revived after it has expired', async () => {

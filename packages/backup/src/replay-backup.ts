@@ -71,7 +71,12 @@ export async function stateAt(
   try {
     const problems = problemsOf(replay);
     const index = machine.appliedIndex - (Number.isFinite(point.revisionMax) ? 1 : 0);
-    const info = { ...machine.info, index, settings: settingsOf(machine), revokedTokens: machine.revokedTokens.export() };
+    const info = {
+      ...machine.info,
+      index,
+      settings: settingsOf(machine),
+      revokedTokens: machine.revokedTokens.export(),
+    };
     if (salvage) {
       await machine.flush();
       const checkpoint = readCheckpoint(replay.engine, checksum);

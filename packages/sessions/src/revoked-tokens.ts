@@ -19,7 +19,10 @@ export class RevokedTokens {
   has(token: Verifier): boolean {
     const [bytes, fingerprint] = [this.#bytes, fingerprintOf(token)];
     for (let at = 0; at < bytes.length; at += TOKEN_FINGERPRINT_BYTES) {
-      if (bytes[at] === fingerprint[0] && compareBytes(bytes.subarray(at, at + TOKEN_FINGERPRINT_BYTES), fingerprint) === 0)
+      if (
+        bytes[at] === fingerprint[0] &&
+        compareBytes(bytes.subarray(at, at + TOKEN_FINGERPRINT_BYTES), fingerprint) === 0
+      )
         return true;
     }
     return false;
@@ -47,5 +50,9 @@ export function fingerprintOf({ storedKey }: Verifier): Uint8Array {
 }
 
 function hexListOf(fingerprints: Uint8Array): string[] {
-  return Buffer.from(fingerprints).toString('hex').match(new RegExp(`.{${2 * TOKEN_FINGERPRINT_BYTES}}`, 'g')) ?? [];
+  return (
+    Buffer.from(fingerprints)
+      .toString('hex')
+      .match(new RegExp(`.{${2 * TOKEN_FINGERPRINT_BYTES}}`, 'g')) ?? []
+  );
 }

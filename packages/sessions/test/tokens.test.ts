@@ -120,7 +120,10 @@ describe('a token that has ended', () => {
     const node = await open(sinceVersion.revokedTokens);
     node.applyAll(10, [listed, create('web')]);
     node.done(11, restoreWith(listed, unlisted));
-    assert.deepEqual(node.machine.tokens.list().map(({ name }) => name), ['web']);
+    assert.deepEqual(
+      node.machine.tokens.list().map(({ name }) => name),
+      ['web'],
+    );
     for (const token of [listed, unlisted]) assertRefused(node, 12, token);
     const held = await open(sinceVersion.revokedTokens - 1);
     assert.equal(held.failed(11, restoreWith(listed)).code, 'NOT_SUPPORTED');

@@ -132,7 +132,9 @@ export class SessionHistory {
   erase(): void {
     const { revision } = this.#state;
     while (this.#pages.length > 0) this.#dropOldest();
-    this.#periods = new Periods(revision, [{ afterRevision: revision, revision: Number.POSITIVE_INFINITY, sinceMs: null }]);
+    this.#periods = new Periods(revision, [
+      { afterRevision: revision, revision: Number.POSITIVE_INFINITY, sinceMs: null },
+    ]);
   }
 
   /** Records that the running command has ended a session, unless it has no user. */
