@@ -54,7 +54,10 @@ async function meet(release: Release): Promise<void> {
   const before = await contentsOf(n3);
   await assert.rejects(n3.start(FLAGS), refusal);
   assert.deepEqual(await contentsOf(n3), before);
-  await n3.start(flags, release.command);
+  await n2.stop();
+  await assert.rejects(n3.start(FLAGS), refusal, 'a member without a quorum was not recognized');
+  assert.deepEqual(await contentsOf(n3), before);
+  await Promise.all([n2, n3].map((node) => node.start(flags, release.command)));
   await assert.rejects(startAnother(cluster, command, ['--join', n1.address]), refusal);
   await assert.rejects(
     startAnother(cluster, command, ['--expect', '2', '--join', `${n1.address},${n2.address}`]),

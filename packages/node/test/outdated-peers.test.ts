@@ -31,15 +31,19 @@ function answer(node: FakeNode, id: string, frame: Uint8Array): void {
   });
 }
 
-/** Answers clients as a node of this release does. */
-function pretend(node: FakeNode, release: string, machineVersion: number): void {
-  const { address, host } = node;
-  const unknown = { role: null, appliedIndex: null, lag: null, sessions: null, disk: null, backup: null };
-  const row = { ...unknown, name: 'old', peerId: host.peerId, address, state: 'up', version: release };
-  const status = { clusterId: node.clusterId, leader: null, term: 1, commitIndex: 1, nodes: [row] };
+/**
+ * Answers clients as a node of this release does.
+ * @param finding if given, the node has no quorum, and reports this about the upgrade
+ */
+function pretend(node: FakeNode, release: string, machineVersion: number, finding?: object): void {
+  const verdict = { findings: finding ? [finding] : [] };
+  const overview = { reporter: { nodeId: 2 }, nodes: [{ nodeId: 2, version: release }], verdict };
   const confirmed = { name: 'local', role: 'root', scope: null, machineVersion, index: 1, replicas: 0, wallTimeMs: 1 };
   node.extensions = { helpdeskRole: release !== '0.10.0' };
-  node.decide = ({ request }) => ({ answer: request.type === 'status' ? status : confirmed });
+  node.decide = ({ request }) => {
+    if (request.type === 'overview') return { answer: { overview } };
+    return finding ? { code: 'NO_QUORUM', problem: 'there is no leader' } : { answer: confirmed };
+  };
 }
 
 /** Also answers joiners as releases before 0.12.0 do. */
@@ -87,6 +91,22 @@ describe('a node beside a running node of an earlier release', () => {
       await assert.rejects(start('n1'), isRefusal(expected));
       assert.deepEqual(await contentsOf(path), before);
       await assert.rejects(start('joiner', { join: [peer.address] }), isRefusal(expected));
+    });
+  }
+
+  for (const [code, text] of [
+    ['upgrade-held', 'The upgrade is held at state machine version N by old: rollback is possible'],
+    ['upgrade-waiting', 'The upgrade is waiting for n1: the cluster stays at state machine version N. Start'],
+  ] as const) {
+    it(`reads the version of a peer without a quorum from its finding ${code}`, async () => {
+      const peer = await startNode();
+      const path = await directoryBeside(peer);
+      const before = await contentsOf(path);
+      pretend(peer, '0.11.0', 9, { code, text: text.replace('N', '9') });
+      await assert.rejects(start('n1'), isRefusal(held));
+      assert.deepEqual(await contentsOf(path), before);
+      pretend(peer, '0.11.0', 10, { code, text: text.replace('N', '10') });
+      await start('n1');
     });
   }
 

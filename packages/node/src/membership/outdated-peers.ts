@@ -12,6 +12,7 @@ import {
   failureOf,
   invalid,
   OLDEST_RELEASE,
+  type Overview,
   type RequestError,
   unsupportedFormat,
 } from '@holdfast/protocol';
@@ -31,21 +32,19 @@ export interface ReleasePorts extends ClientPorts {
   readonly secrets: readonly Uint8Array[];
 }
 
-interface Peer {
-  readonly address: string;
-  readonly peerId: string;
-}
-
-/** `unknown`: the node is down, is starting, or has no quorum to confirm its cluster's version. An error is the refusal. */
+/** `unknown`: the node is down, is starting, or cannot tell its cluster's version. An error is the refusal. */
 export async function checkRelease(
   ports: ReleasePorts,
-  { address, peerId }: Peer,
+  { address }: { readonly address: string },
 ): Promise<'supported' | 'unknown' | RequestError> {
   const client = clientOf(ports, address);
   try {
-    const release = (await client.status()).nodes.find((node) => node.peerId === peerId)?.version ?? OLDEST_RELEASE;
+    const { overview } = await client.execute<'overview'>({ type: 'overview' });
+    const release =
+      overview.nodes.find(({ nodeId }) => nodeId === overview.reporter?.nodeId)?.version ?? OLDEST_RELEASE;
     if (release !== OLDEST_RELEASE) return 'supported';
-    const { machineVersion } = await client.execute<'redis-status'>({ type: 'redis-status' });
+    const machineVersion =
+      versionInFindings(overview) ?? (await client.execute<'redis-status'>({ type: 'redis-status' })).machineVersion;
     if (machineVersion >= SERVED_VERSION) return 'supported';
     return invalid(
       `the node at ${address} runs ${release}, and its cluster is still at state machine version ${machineVersion}`,
@@ -58,8 +57,17 @@ export async function checkRelease(
   }
 }
 
+/** Without a quorum, 0.11.0 names its cluster's version only in the findings about a held or waiting upgrade. */
+function versionInFindings({ verdict }: Overview): number | undefined {
+  const finding = verdict.findings.find(({ code }) => code === 'upgrade-held' || code === 'upgrade-waiting');
+  return finding && Number(/state machine version (\d+)/.exec(finding.text)?.[1]);
+}
+
 /** Call it before this node changes its directory. A peer that cannot be asked passes. @throws {RequestError} VALIDATION */
-export async function refuseOutdatedPeers(ports: ReleasePorts, peers: readonly Peer[]): Promise<void> {
+export async function refuseOutdatedPeers(
+  ports: ReleasePorts,
+  peers: readonly { readonly address: string }[],
+): Promise<void> {
   const results = await Promise.all(peers.map((peer) => checkRelease(ports, peer)));
   for (const result of results) if (typeof result !== 'string') throw result;
 }
