@@ -23,6 +23,9 @@ describe('a rolling upgrade', () => {
     }
   }
 
+  /** The old version cannot decode a flush that spares the login records. */
+  const flush = ({ replica }: ScriptedNode) =>
+    cluster.complete(replica.commands.run({ type: 'flush', scope: null, sparesLogins: true }, { timeoutMs: 2_000 }));
   const versions = () => cluster.live.map(({ replica }) => replica.machine.version);
   const switched = () => cluster.until(() => versions().join() === [recent, recent, recent].join(), 'a switch', 5_000);
 
@@ -39,9 +42,10 @@ describe('a rolling upgrade', () => {
     await cluster.run(5_000);
     assert.deepEqual(versions(), [old, old, old]);
     for (const node of cluster.live) await client.store(node, 'before');
+    for (const node of cluster.live) await assert.rejects(flush(node), { code: 'NOT_SUPPORTED' });
     await upgrade(3);
     await switched();
-    for (const node of cluster.live) await client.store(node, 'after');
+    for (const node of cluster.live) await flush(node);
     await cluster.converge();
     const [first, ...others] = cluster.live.map(({ replica }) => replica.machine.stateHash());
     for (const other of others) assert.equal(other, first);

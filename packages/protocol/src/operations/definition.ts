@@ -33,6 +33,13 @@ interface Protected<R> {
   readonly idsOf?: (request: R) => readonly string[];
 }
 
+interface Versioned<R> {
+  /** The first state machine version that supports the write. It is refused until every member runs that version. */
+  readonly since: number;
+  /** Overrides `since` where the version depends on the request's content. */
+  readonly sinceOf?: (request: R) => number;
+}
+
 /**
  * What every write declares. Nodes use `usersOf` and `budget`, like `idsOf`, while they apply an entry, so changing them
  * for an existing write needs a new state machine version.
@@ -58,7 +65,11 @@ export const maintenance: Logged<unknown> = { usersOf: () => [], budget: 'exempt
 export const administration = { ...maintenance, createdIdsOf: () => [], deletedIdsOf: () => [] };
 
 /** A client's write. It goes through the log, and every node applies it atomically at the same index. */
-export interface Write<R extends { readonly type: string }, A> extends Definition<R, A>, Protected<R>, Logged<R> {
+export interface Write<R extends { readonly type: string }, A>
+  extends Definition<R, A>,
+    Protected<R>,
+    Logged<R>,
+    Versioned<R> {
   readonly kind: 'write';
   /** Those of `idsOf` that the write may create. A client keeps a late copy from undoing its deletions by user or filter. */
   readonly createdIdsOf: (request: R) => readonly string[];
@@ -69,10 +80,6 @@ export interface Write<R extends { readonly type: string }, A> extends Definitio
    * session with that ID. The deletion then leaves the write's request ID valid. Default false.
    */
   readonly isHarmlessLate?: boolean;
-  /** The first state machine version that supports the write. It is refused until every member runs that version. */
-  readonly since: number;
-  /** Overrides `since` where the version depends on the request's content. */
-  readonly sinceOf?: (request: R) => number;
   /** Whether the write may add data. If so, it is refused while disks are nearly full. */
   readonly grows: boolean;
   /** The size of the response that the cluster caches for retries. Omitted if the response is always small. */
@@ -98,9 +105,8 @@ export interface Query<R extends { readonly type: string }, A> extends Definitio
 }
 
 /** A write that only the cluster itself proposes. */
-export interface SystemWrite<R extends { readonly type: string }, A> extends Definition<R, A>, Logged<R> {
+export interface SystemWrite<R extends { readonly type: string }, A> extends Definition<R, A>, Logged<R>, Versioned<R> {
   readonly kind: 'system write';
-  readonly since: number;
   /** Whether the write may add data, and so is refused while disks are nearly full. Default false. */
   readonly grows?: boolean;
   /** The sessions that the write may change. Default: any. */

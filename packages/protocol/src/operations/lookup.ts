@@ -100,7 +100,7 @@ export function versionNeededBy(operationCode: number, body: Uint8Array): number
       const wrapped = scopedWrite.request.decode(body, definition.type);
       return Math.max(definition.since, versionNeededBy(wrapped.operationCode, wrapped.body));
     }
-    if (definition.kind === 'system write' || definition.sinceOf === undefined) return definition.since;
+    if (definition.sinceOf === undefined) return definition.since;
     return definition.sinceOf(definition.request.decode(body, definition.type));
   } catch {
     // A malformed body is reported when it is decoded for execution.

@@ -9,7 +9,6 @@ import {
   definitionOfWrite,
   type Scope,
   scopeOfCommand,
-  sinceVersion,
   type TxnAnswer,
 } from '@holdfast/protocol';
 import { type Context, peekLive } from '../commands/context.ts';
@@ -50,7 +49,7 @@ function record(context: Context, command: Command, scope: Scope | null, reply: 
   }
   if (!reply.ok) return;
   if (command.type === 'flush') {
-    const isLogin = command.sparesLogins === true && state.version >= sinceVersion.flushSparesLogins;
+    const isLogin = command.sparesLogins === true;
     if (misses.addMany(null, { scope: command.scope, prefix: '', isLogin })) staged?.recheckAll();
   }
   for (const { user, ...reach } of (branch || [command]).flatMap((each) => reachesOf(each, scope, reply.answer)))

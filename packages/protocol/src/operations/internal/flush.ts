@@ -18,6 +18,8 @@ export const flush = systemWrite({
   type: 'flush',
   code: 149,
   since: sinceVersion.mergeRule,
+  sinceOf: ({ sparesLogins }: Omit<FlushCommand, 'database'>) =>
+    sparesLogins === undefined ? sinceVersion.mergeRule : sinceVersion.flushSparesLogins,
   changedIdsOf: () => [],
   ...maintenance,
   request: request<Omit<FlushCommand, 'database'>>('flush', {
