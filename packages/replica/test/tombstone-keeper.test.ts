@@ -1,6 +1,5 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { sinceVersion } from '@holdfast/protocol';
 import type { SessionMachine } from '@holdfast/sessions';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { TombstoneKeeper } from '../src/maintenance/tombstone-keeper.ts';
@@ -20,18 +19,19 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
   let tableBytes: number;
   let cutoff: { revision: number; timeMs: number } | undefined;
   let reported: string;
-  let node: { voters: number[]; versionMax: number; hasTemporaryData: boolean; isSendingState: boolean };
+  let node: { voters: number[]; hasTemporaryData: boolean; isSendingState: boolean };
   let memory: { usedBytes: number; limitBytes: number };
 
   beforeEach(() => {
     [clock, tombstoneBytes, logBytes, isLogBusy, cutoffs] = [new ManualClock(), 4_096 * MIB, 1_024 * MIB, false, 0];
     tableBytes = 8_192 * MIB;
     [cutoff, reported] = [undefined, ''];
-    node = { voters: [1], versionMax: sinceVersion.tombstoneCutoff, hasTemporaryData: false, isSendingState: false };
+    node = { voters: [1], hasTemporaryData: false, isSendingState: false };
     memory = { usedBytes: 0, limitBytes: 100 * MIB };
     const machine = () => ({
-      version: sinceVersion.tombstoneCutoff,
-      versions: { max: node.versionMax },
+      // A held upgrade changes nothing.
+      version: 10,
+      versions: { max: 11 },
       conf: { voters: node.voters, learners: [] },
       revision: 100,
       restores: { cutoff },
@@ -167,13 +167,6 @@ describe('a disk that fills beside 8 GiB of tables, whose margin is 512 MiB', ()
       await leave(12_000);
       while (cutoffs === 0) await grow(50, 250);
       assert.ok(spareBytes > tableBytes && spareBytes < 1.2 * tableBytes, `${spareBytes} beside ${tableBytes}`);
-    });
-
-    it('only warns of tombstones beyond that limit until the upgrade is complete', async () => {
-      node.versionMax += 1;
-      await leave(4_000);
-      await grow(500);
-      assert.deepEqual([keeper.ratio > 1, cutoffs], [true, 0]);
     });
 
     it('drops none of those that it starts with, unless the data grows', async () => {
