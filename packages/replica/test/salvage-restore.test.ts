@@ -78,7 +78,7 @@ describe('salvaging a data directory during a restore', () => {
         const ports = await directoryOfLog(node.log.entries, [index], index - 1);
         await overwriteText(ports, 'damaged');
         const check = ({ restores }: SessionMachine) => {
-          assert.equal((restores.salvageRevision ?? 0) > revision, !dropSessions);
+          assert.equal(restores.salvageRevision > revision, !dropSessions);
           assert.equal(restores.isInDoubt({ revision, index }), false);
           assert.ok(restores.recordsMisses);
         };

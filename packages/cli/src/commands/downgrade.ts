@@ -27,11 +27,9 @@ async function downgrade(io: Io, options: DowngradeOptions): Promise<void> {
   const outcome = await downgradeNode(stoppedNodeOptions(io, options.data, options));
   if (output.json) output.document({ ...outcome });
   else {
-    // Without --hold-upgrade, release 0.11.0 switches the cluster to state machine version 10.
-    const hold = outcome.machineVersion < 10 ? ', and with --hold-upgrade to stay below version 10' : '';
     output.hint(
       `Checked ${outcome.sessions} sessions at state machine version ${outcome.machineVersion}; nothing needed to change. ` +
-        `Start this node with release 0.11.0${hold}.`,
+        'Start this node with release 0.11.0.',
     );
   }
 }

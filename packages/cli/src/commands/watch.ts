@@ -102,7 +102,7 @@ function currentWallOffset(io: Io, client: SessionClient): () => Promise<number>
     try {
       offsetMs = (await client.execute<'time'>({ type: 'time' }, { timeoutMs: WALL_OFFSET_EVERY_MS })).wallOffsetMs;
     } catch (error) {
-      // Keep the last offset, for example during an election or on a node that does not support the query.
+      // Keep the last offset, for example during an election.
       if (!isRequestError(error)) throw error;
     }
     queriedAtMs = io.nowMs();

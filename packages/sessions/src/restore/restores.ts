@@ -125,12 +125,10 @@ export class Restores {
 
   /**
    * If a recovery dropped damaged sessions and a merge is still expected, only backups below this revision hold those
-   * sessions. Otherwise 0. Before state machine version 6, it is undefined after a recent recovery, because those
-   * versions do not record whether a backup was merged.
+   * sessions. Otherwise 0.
    */
-  get salvageRevision(): number | undefined {
-    const { version, misses } = this.#ports.state;
-    if (version < sinceVersion.mergeRule) return this.#ports.marks.isSalvageRecent ? undefined : 0;
+  get salvageRevision(): number {
+    const { misses } = this.#ports.state;
     // If a later recovery dropped all sessions on purpose, it raised `sinceRevision`, and no merge is expected.
     return misses.sinceRevision < misses.salvageRevision ? misses.salvageRevision : 0;
   }
@@ -142,8 +140,7 @@ export class Restores {
 
   outcome(id: string, backup?: BackupPosition, withSalvage = false, backupTimeMs?: number): RestoreOutcome {
     const { restore, version, lastRestoreRevision } = this.#ports.state;
-    const salvageRevision = withSalvage ? this.salvageRevision : undefined;
-    const salvage = salvageRevision !== undefined && { salvageRevision };
+    const salvage = withSalvage && { salvageRevision: this.salvageRevision };
     const cutoff = salvage && backupTimeMs !== undefined ? this.cutoff : undefined;
     const dropped = backup && cutoff && backup.revision < cutoff.revision && { cutoffMs: cutoff.timeMs };
     const doubt = backup && { isInDoubt: this.isInDoubt(backup, backupTimeMs), ...salvage, ...dropped };

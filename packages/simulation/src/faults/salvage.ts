@@ -86,8 +86,7 @@ export async function checkSalvage(
   const { machine, losses, close } = await salvageSurvivor({ ...ports, report: () => {} }, record);
   const { appliedIndex } = machine;
   const found = await sessionDigests(machine);
-  const { salvageRevision = Number.POSITIVE_INFINITY } = machine.restores;
-  const awaitsBackup = backup.revision < salvageRevision || machine.restores.isInDoubt(backup);
+  const awaitsBackup = backup.revision < machine.restores.salvageRevision || machine.restores.isInDoubt(backup);
   const merged = expectedAfterMerge && !machine.restores.isInDoubt(backup) ? await merge(machine, backup) : undefined;
   await close();
   const check = (invariant: string, ids: readonly string[], problem: string, countMax = 0) => {
