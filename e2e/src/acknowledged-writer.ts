@@ -12,6 +12,8 @@ export class AcknowledgedWriter implements AsyncDisposable {
   readonly revisions = new Map<string, number>();
   /** The longest time between two acknowledgements. */
   longestGapMs = 0;
+  /** The number of writes that were refused, or had no reply in time. */
+  failures = 0;
   readonly #clients: Client[];
   readonly #prefix: string;
   readonly #pace: Pace | undefined;
@@ -48,7 +50,10 @@ export class AcknowledgedWriter implements AsyncDisposable {
     const serial = this.#next++;
     const id = `${this.#prefix}-${serial}`;
     const stored = await this.#clients[serial % this.#clients.length]?.store(id, { serial }).catch(() => undefined);
-    if (stored === undefined) return false;
+    if (stored === undefined) {
+      this.failures += 1;
+      return false;
+    }
     this.revisions.set(id, stored.revision);
     this.longestGapMs = Math.max(this.longestGapMs, performance.now() - this.#acknowledgedAtMs);
     this.#acknowledgedAtMs = performance.now();

@@ -71,6 +71,14 @@ export class LoadedCluster implements AsyncDisposable {
     await this.settle();
   }
 
+  /** Runs steps that restart no proxy, so no write through one may fail. */
+  async withoutProxyFailures(steps: () => Promise<void>): Promise<void> {
+    const writers = this.#redis.slice(1);
+    for (const { failures } of writers) failures.length = 0;
+    await steps();
+    for (const { failures } of writers) assert.deepEqual(failures, []);
+  }
+
   async leadBy(node: NodeProcess): Promise<void> {
     await this.#admin.execute({ type: 'step-down', to: this.#processes.nodes.indexOf(node) + 1 });
     await this.settle();
@@ -117,7 +125,7 @@ export class LoadedCluster implements AsyncDisposable {
     const counts: number[] = [];
     for (const writer of this.#redis) counts.push(await writer.verify(listeners));
     const users = await this.#stores?.verify();
-    return `${users} users of the stores served, ${ids.length} native and ${counts.join(' + ')} Redis writes acknowledged, all on every node`;
+    return `${users} users of the stores served, ${ids.length} native and ${counts.join(' + ')} Redis writes acknowledged, all on every node; ${this.#native.failures} native writes failed`;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -136,7 +144,7 @@ export class LoadedCluster implements AsyncDisposable {
     );
     await this.#pace
       .during(accepted)
-      .catch((error: Error) => assert.fail(`${error.message}: ${this.#redis.map(({ lastFailure }) => lastFailure)}`));
+      .catch((error: Error) => assert.fail(`${error.message}: ${this.#redis.map(({ failures }) => failures.at(-1))}`));
     await this.#stores?.progress(TIMEOUT_MS);
     const { equal, nodes } = await this.#admin.check();
     assert.ok(equal && nodes.every(({ shardHashes }) => shardHashes !== null), JSON.stringify(nodes));

@@ -38,7 +38,7 @@ export class RedisWriter {
   #isStopped = false;
   /** Writes acknowledged since the last failure. */
   streak = 0;
-  lastFailure: unknown;
+  readonly failures: unknown[] = [];
 
   /** @param prefix of its keys, which no other writer may share */
   constructor(addresses: readonly string[], pace?: Pace, prefix = 'redis') {
@@ -79,7 +79,7 @@ export class RedisWriter {
         this.#acknowledged.push({ read: next.read, value });
         this.streak += 1;
       } catch (error) {
-        this.lastFailure = error;
+        this.failures.push(error);
         this.streak = 0;
         await sleep(20);
       }

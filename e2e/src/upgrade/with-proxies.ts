@@ -78,12 +78,14 @@ export async function upgradesWithProxies(): Promise<void> {
   await servesStreams([early.address, late.address]);
   using logins = new LoginRecords(early.address);
   await logins.check();
-  for (const node of await leaderLast()) {
-    await runReleased('drain', node.name, ...nodeFlags);
-    await node.stop();
-    await cluster.start(node, ['--hold-upgrade']);
-    await logins.check();
-  }
+  await cluster.withoutProxyFailures(async () => {
+    for (const node of await leaderLast()) {
+      await runReleased('drain', node.name, ...nodeFlags);
+      await node.stop();
+      await cluster.start(node, ['--hold-upgrade']);
+      await logins.check();
+    }
+  });
   await late.upgrade();
   await cluster.settle();
   await servesStreams([late.address, early.address]);
@@ -93,26 +95,31 @@ export async function upgradesWithProxies(): Promise<void> {
   await late.runRelease();
   await cluster.settle();
   const nodes = await leaderLast();
-  for (const node of nodes) {
-    // The leader is killed under load, so that 0.11.0 replays a log that this release wrote.
-    if (node === nodes.at(-1)) await node.kill();
-    else await processes.run('drain', node.name, '--timeout', '1m').then(() => node.stop());
-    await succeed('downgrade', '--data', node.dataDirectory);
-    await cluster.start(node, [], released);
-    await logins.check();
-  }
+  await cluster.withoutProxyFailures(async () => {
+    for (const node of nodes) {
+      // The leader is killed under load, so that 0.11.0 replays a log that this release wrote.
+      if (node === nodes.at(-1)) await node.kill();
+      else await processes.run('drain', node.name, '--timeout', '1m').then(() => node.stop());
+      await succeed('downgrade', '--data', node.dataDirectory);
+      await cluster.start(node, [], released);
+      await logins.check();
+    }
+  });
   await early.runRelease();
   await cluster.settle();
   await runReleased('check', ...nodeFlags);
   await verify('rollback, also after a kill, and the check of 0.11.0 passes', '0.11.0');
 
   await early.upgrade();
+  await cluster.settle();
   const order = await leaderLast();
-  for (const node of order) {
-    await node.stop();
-    // Only the end of a node's output is kept, and the load's audit records soon displace the message of the switch.
-    await Promise.all([cluster.start(node, []), node === order.at(-1) && untilSwitched(processes.nodes)]);
-  }
+  await cluster.withoutProxyFailures(async () => {
+    for (const node of order) {
+      await node.stop();
+      // Only the end of a node's output is kept, and the load's audit records soon displace the message of the switch.
+      await Promise.all([cluster.start(node, []), node === order.at(-1) && untilSwitched(processes.nodes)]);
+    }
+  });
   await namesTokenThrough([late.address, early.address], processes.addresses);
   await logins.check();
   await servesPolicies(processes.addresses, [late.address, early.address]);
