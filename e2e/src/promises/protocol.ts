@@ -12,7 +12,7 @@ interface Definition {
 }
 
 /** Optional fields that select another layout. Without them, the encoder shows the basic layout. */
-const omitted: readonly string[] = ['protocol store request.userLimit.prefix'];
+const omitted: readonly string[] = ['protocol store request.userLimit.prefix', 'protocol get request.noTouch'];
 
 export async function addProtocol(offer: Offer, clone: string): Promise<void> {
   const frames = await importFrom<{ frameKinds: Record<string, number> }>(clone, 'protocol', 'frames/frames.js');
