@@ -4,10 +4,11 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { git } from '../../scripts/file-graph.mjs';
 import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { until } from '../../test-kit/src/waiting.ts';
 import { Program } from '../src/program.ts';
-import { git, Tree } from '../src/release-check/inputs.ts';
+import { Tree } from '../src/release-check/inputs.ts';
 import type { Step } from '../src/release-check/step.ts';
 
 const main = fileURLToPath(new URL('made-up-check.ts', import.meta.url));

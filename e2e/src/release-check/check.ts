@@ -1,9 +1,10 @@
 /** The command line of the release check, for any clone and any steps. */
 import { availableParallelism, constants, homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { git } from '../../../scripts/file-graph.mjs';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { print } from '../stress-tests/output.ts';
-import { git, Tree } from './inputs.ts';
+import { Tree } from './inputs.ts';
 import { Records } from './records.ts';
 import { type Run, runSteps } from './runner.ts';
 import type { KeyedStep, Step } from './step.ts';

@@ -4,9 +4,9 @@
  */
 import { appendFileSync, chmodSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { git } from '../../../scripts/file-graph.mjs';
 import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
 import { EXIT_SKIPPED } from '../stress-tests/criteria.ts';
-import { git } from './inputs.ts';
 import type { Outcome, Records } from './records.ts';
 import { runShell } from './shell.ts';
 import type { KeyedStep, Step } from './step.ts';
