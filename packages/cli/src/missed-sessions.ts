@@ -11,14 +11,13 @@ import { SessionGroups } from './policies/session-groups.ts';
 import { describeSimilarUser } from './similar-users.ts';
 import { hasUserlessLogin } from './userless-logins.ts';
 
-/** The search for sessions without a user, and for other spellings of the user, ends after this many sessions. */
+/** This many keys show how the applications keep their logins, and how users are spelled. */
 const EXAMINED_MAX = 10_000;
 const SPELLINGS_NAMED_MAX = 5;
 const AGAIN =
   'this user has a session again, which was created or got its user during the deletion. Run this command again';
 const USERLESS =
   'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/without-a-package.md';
-const UNEXAMINED = `only the first ${EXAMINED_MAX} sessions were examined. A login without a user among the others would not have been deleted`;
 
 interface MissedSessions {
   readonly warnings: readonly string[];
@@ -42,20 +41,19 @@ export async function missedSessions(
   const { client, filter, db } = deletion;
   const warnings: string[] = [];
   try {
-    const { items, isComplete } = await examine(deletion);
+    const items = await examine(deletion);
     const prefixes = betterAuthPrefixes(items);
     for (const prefix of prefixes)
       warnings.push(...(await betterAuthWarnings(client, prefix, filter.user ?? '', items)));
     warnings.push(...(await otherSpellings(deletion, items)));
-    const others = items.filter((item) => !prefixes.some((prefix) => isBetterAuthKey(item, prefix)));
+    const isOfBetterAuth = (item: ListItem): boolean => prefixes.some((prefix) => isBetterAuthKey(item, prefix));
+    const others = items.filter((item) => !isOfBetterAuth(item));
     const withoutPackage = await sessionsWithoutPackage(deletion, others, before);
     if (withoutPackage !== undefined) warnings.push(...withoutPackage.map(withoutPackageWarning));
-    else if (await hasUserlessLogin(deletion, others, [...items, ...before])) warnings.push(USERLESS);
+    else if (await hasUserlessLogin(deletion, [...items, ...before], isOfBetterAuth)) warnings.push(USERLESS);
     // A session that got its user after the deletion has escaped the searches above, so this must come last.
     if ((await new Selection(client, filter, db).count()) > 0) warnings.push(AGAIN);
-    if (warnings.length > 0 || (deleted === 0 && (await isMisdirected(deletion))))
-      return { warnings, needsAttention: true };
-    return { warnings: isComplete || withoutPackage !== undefined ? [] : [UNEXAMINED], needsAttention: false };
+    return { warnings, needsAttention: warnings.length > 0 || (deleted === 0 && (await isMisdirected(deletion))) };
   } catch (error) {
     if (!isRequestError(error)) throw error;
     warnings.push(`could not check for sessions that this deletion may have missed (${error.code})`);
@@ -87,18 +85,11 @@ function withoutPackageWarning(idPrefix: string): string {
   return `keys in database ${db} that begin with ${JSON.stringify(key)} look like the sessions of an application without a login package. They have no user, and were not deleted. To cover only one application, add its --db and --prefix`;
 }
 
-async function examine({
-  client,
-  filter: { prefix },
-  db,
-}: Deletion): Promise<{ readonly items: readonly ListItem[]; readonly isComplete: boolean }> {
+async function examine({ client, filter: { prefix }, db }: Deletion): Promise<ListItem[]> {
   const items: ListItem[] = [];
-  let examined = 0;
-  for await (const item of new Selection(client, definedOf({ prefix }), db).items()) {
-    if (++examined > EXAMINED_MAX) return { items, isComplete: false };
-    if (locate(item.id).db !== null) items.push(item);
-  }
-  return { items, isComplete: true };
+  for await (const item of new Selection(client, definedOf({ prefix }), db).items())
+    if (locate(item.id).db !== null && items.push(item) === EXAMINED_MAX) break;
+  return items;
 }
 
 /** Looks up the likely spellings, and those among the examined users. */

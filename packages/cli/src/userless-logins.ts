@@ -1,40 +1,43 @@
 /** Tells whether keys without a user may be logins, in an application that has no login package. */
 import { toJson } from '@holdfast/api-json';
-import { decodeStored, type ListItem, sessionsPrefixOf } from '@holdfast/protocol';
+import { Selection } from '@holdfast/client/internal';
+import { decodeStored, type ListItem, locate, sessionsPrefixOf } from '@holdfast/protocol';
 import type { Deletion } from './empty-deletion.ts';
-import { isMarker, packageField, sampleOf, userField, VALUE_BYTES_MAX } from './policies/session-groups.ts';
+import { definedOf } from './parse.ts';
+import { isMarker, packageField, userField, VALUE_BYTES_MAX, valuesAt } from './policies/session-groups.ts';
 
 const GROUPS_MAX = 16;
 /** How JSON and PHP's serializations begin. Any other value may be encoded or encrypted. */
 const readableStart = /^(\{|(s:\d+:")?a:\d+:\{|\w+\|[abdisO]:)/;
 
 /**
- * A key counts if it looks like a session, and its value does not show that it is a visitor's.
+ * A key counts if it looks like a session, and its value does not show that it is a visitor's. This reads the metadata of
+ * all selected keys, and the values of those that look like sessions without a user, until it finds one.
  * @param known keys that show how the sessions with a user are named
+ * @param isIgnored keys that another check covers
  */
 export async function hasUserlessLogin(
-  { client, filter: { user = '' } }: Deletion,
-  items: readonly ListItem[],
+  { client, filter: { user = '', prefix }, db }: Deletion,
   known: readonly ListItem[],
+  isIgnored: (item: ListItem) => boolean,
 ): Promise<boolean> {
   const starts = new Set(known.flatMap(({ id, metadata }) => (metadata.user === null ? [] : startOf(id))));
   const groupOf = (item: ListItem): string | undefined => {
-    if (item.metadata.user !== null || isMarker(item)) return undefined;
+    if (item.metadata.user !== null || locate(item.id).db === null || isMarker(item) || isIgnored(item))
+      return undefined;
     const start = startOf(item.id);
     // If no session has a user, nothing shows which keys are sessions.
     return sessionsPrefixOf(item.id) ?? (starts.size === 0 || starts.has(start) ? start : undefined);
   };
-  const candidates = items.filter((item) => groupOf(item) !== undefined);
-  const groups = new Set(candidates.flatMap((item) => groupOf(item) ?? []));
-  if (groups.size > GROUPS_MAX || candidates.some(({ metadata }) => metadata.sizeBytes > VALUE_BYTES_MAX)) return true;
-  for (const group of groups) {
-    let hasVisitors = false;
-    for await (const item of sampleOf(client, group)) {
-      if (groupOf(item) !== group) continue;
-      if (mayBeLogin(item, user)) return true;
-      hasVisitors = true;
-    }
-    if (!hasVisitors) return true;
+  const groups = new Set<string>();
+  for await (const candidate of new Selection(client, definedOf({ prefix }), db).items()) {
+    const group = groupOf(candidate);
+    if (group === undefined) continue;
+    if (candidate.metadata.sizeBytes > VALUE_BYTES_MAX) return true;
+    if (groups.has(group)) continue;
+    if (groups.add(group).size > GROUPS_MAX) return true;
+    for await (const item of valuesAt(client, group))
+      if (groupOf(item) === group && mayBeLogin(item, user)) return true;
   }
   return false;
 }

@@ -91,7 +91,42 @@ describe('delete --user', function () {
     assert.equal((await run('delete --prefix shop: --all')).exitCode, 2);
   });
 
+  /** Like a package, so that the server writes the marker of this prefix. */
+  const createRecord = (start: string, user = '42') =>
+    redis.call('SESSION.CREATE', `${start}login:d${hex(31)}`, user, '{}', 'PX', 600_000);
+
+  it('tells applications apart whose prefixes begin alike', async () => {
+    await Promise.all(['acme:shop:', 'acme:shop:admin:', 'acme:blog:'].map((start) => createRecord(start)));
+    const { exitCode, stderr } = await run('delete --user 42');
+    assert.deepEqual([exitCode, stderr.match(/--prefix \S+/g)], [2, ['--prefix acme:blog:', '--prefix acme:shop:']]);
+    assert.equal((await run('delete --user 42 --prefix acme')).exitCode, 2);
+    assert.deepEqual(await outcomeOf('delete --user 42 --prefix acme:shop:'), [0, '2']);
+  });
+
+  it('takes two guards for one application if anybody has used its own prefix, or if that is given', async () => {
+    for (const prefix of ['news:', 'news_', 'acme:news:']) {
+      const logInTwice = () => Promise.all([createRecord(`${prefix}admin:`), createRecord(`${prefix}api:`)]);
+      await logInTwice();
+      assert.deepEqual(await outcomeOf(`delete --user 42 --prefix ${prefix}`), [0, '2'], prefix);
+      await Promise.all([createRecord(prefix, '7'), logInTwice()]);
+      assert.deepEqual(await outcomeOf('delete --user 42'), [0, '2'], prefix);
+    }
+  });
+
+  it('names an application in the list of devices even beyond its rows, but none for an impersonation', async () => {
+    await logIn('blog:', 2);
+    await Promise.all(Array.from({ length: 1_100 }, () => logIn('shop:')));
+    await logIn('news:', 0, 'i');
+    const response = await fetch(`http://${server.node.http}/v1/devices?user=42`);
+    const { applications } = (await response.json()) as { applications: { prefix: string }[] };
+    assert.deepEqual(
+      applications.map(({ prefix }) => prefix),
+      ['shop:', 'blog:'],
+    );
+  });
+
   it('is not refused for further guards, an impersonation in another tenant, or many records', async () => {
+    await client.store(`${prefixOf(2)}shop:transition`, 1);
     for (const start of ['shop:admin:', 'shop:admin-', 'shop:com.example.User:', 'shop:User:1f3c:'])
       await logIn(start, 2);
     await logIn('shop:@acme:', 2, 'i');
@@ -145,6 +180,21 @@ describe('delete --user', function () {
     for (const value of ['{"cookie":{},"cart":["book"]}', 'a:1:{s:6:"_token";s:1:"x";}'])
       assert.equal(await exitCodeBeside(`sess:${hex(32)}`, value), 0, value);
     assert.equal(await exitCodeBeside('cache:page', 'text'), 0);
+  });
+
+  it('finds one login without a user among any number of keys', async () => {
+    const visitors = Array.from({ length: 10_100 }, (_, at) => [`sess:${`${at}`.padStart(32, '0')}`, '{"cart":1}']);
+    await redis.mset(visitors.flat());
+    const logOut = async () => {
+      await client.store(`sess:${hex(32)}`, {}, { user: '42' });
+      const { exitCode, stderr } = await run('delete --user 42');
+      return [exitCode, stderr !== ''];
+    };
+    assert.deepEqual(await logOut(), [0, false]);
+    let last = '';
+    for await (const { id } of client.listAll({})) last = id;
+    await redis.set(last, '{"passport":{"user":42}}');
+    assert.deepEqual(await logOut(), [10, true]);
   });
 
   it("does not take a transition's marker for a session", async () => {

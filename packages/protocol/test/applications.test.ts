@@ -1,6 +1,6 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { applicationsOf, prefixOf } from '../src/index.ts';
+import { applicationsOf, prefixOf, sharedPrefixesOf } from '../src/index.ts';
 
 const recordOf = (start: string, db = 0, letter = 'd'): string =>
   `${prefixOf(db)}${start}login:${letter}${'0'.repeat(31)}`;
@@ -10,9 +10,18 @@ const prefixesOf = (...starts: string[]): string[] =>
 describe('the applications of login records', () => {
   it('are one, whichever of its guards the user and a thief have used', () => {
     const guards = ['', 'admin:', 'api:', 'admin-', 'staff-', 'com.shop.User:', 'com.shop.User:9f2c:', 'login:'];
-    for (const prefix of ['shop:', 'shop:@acme:', 'shop:@eu/acme%20co:'])
+    for (const prefix of ['shop:', 'shop_', 'acme:shop:', 'shop:@acme:', 'shop:@eu/acme%20co:'])
       for (const own of guards)
-        for (const thiefs of guards) assert.deepEqual(prefixesOf(prefix + own, prefix + thiefs), [prefix]);
+        for (const thiefs of guards) {
+          const ids = [recordOf(prefix + own), recordOf(prefix + thiefs)];
+          const known = sharedPrefixesOf(applicationsOf(ids)).filter((shared) => shared === prefix);
+          assert.equal(applicationsOf(ids, known).length, 1, `${ids}`);
+        }
+  });
+
+  it('may be guards only of a shared prefix that ends in a separator, in one database, and without a tenant', () => {
+    const ids = ['a:b-c:', 'a:b-d:', 'shop:', 'shop2:', 'x:@acme:', 'x:@beta:', 'y:a:'].map((start) => recordOf(start));
+    assert.deepEqual(sharedPrefixesOf(applicationsOf([...ids, recordOf('y:b:', 2)])), ['a:', 'a:b-']);
   });
 
   it('are one if a prefix without a colon begins the others', () => {
@@ -20,9 +29,18 @@ describe('the applications of login records', () => {
   });
 
   it('differ by prefix and by tenant', () => {
-    const starts = ['shop-eu:', 'shop2:', 'shop:', 'shop:@acme2:', 'shop:@acme:', 'shop:eu:@acme:'];
+    const starts = [
+      'a:blog:',
+      'a:shop:',
+      'shop-eu:',
+      'shop2:',
+      'shop:',
+      'shop:@acme2:',
+      'shop:@acme:',
+      'shop:eu:@acme:',
+    ];
     assert.deepEqual(prefixesOf(...starts.toReversed()), starts);
-    assert.deepEqual(prefixesOf('shop:@acme:admin:', 'shop:admin:'), ['shop:', 'shop:@acme:']);
+    assert.deepEqual(prefixesOf('shop:@acme:admin:', 'shop:admin:'), ['shop:@acme:', 'shop:admin:']);
   });
 
   it('differ by database, and name their guards once, for records of every kind', () => {

@@ -53,8 +53,13 @@ export function isMarker({ id, metadata }: ListItem): boolean {
   return metadata.user === null && mayBeMarker(id, metadata.sizeBytes);
 }
 
-/** The first keys with this ID prefix, with their values. */
-export async function* sampleOf(client: SessionClient, prefix: string, timeoutMs?: number): AsyncGenerator<ListItem> {
+/** The keys with this ID prefix, with their values. */
+export async function* valuesAt(
+  client: SessionClient,
+  prefix: string,
+  pagesMax = Number.POSITIVE_INFINITY,
+  timeoutMs?: number,
+): AsyncGenerator<ListItem> {
   const query = {
     type: 'list',
     filter: { prefix, sizeBytesMax: VALUE_BYTES_MAX },
@@ -62,7 +67,7 @@ export async function* sampleOf(client: SessionClient, prefix: string, timeoutMs
     withData: true,
   } as const;
   let cursor: string | null = null;
-  for (let pages = 0; pages === 0 || (pages < PAGES_MAX && cursor !== null); pages += 1) {
+  for (let pages = 0; pages === 0 || (pages < pagesMax && cursor !== null); pages += 1) {
     const page: Answers['list'] = await client.execute<'list'>({ ...query, cursor }, { timeoutMs });
     yield* page.items;
     ({ cursor } = page);
@@ -71,7 +76,7 @@ export async function* sampleOf(client: SessionClient, prefix: string, timeoutMs
 
 async function evidenceIn(client: SessionClient, prefix: string, timeoutMs?: number): Promise<Evidence> {
   let evidence: Evidence = 'none';
-  for await (const { data } of sampleOf(client, prefix, timeoutMs)) {
+  for await (const { data } of valuesAt(client, prefix, PAGES_MAX, timeoutMs)) {
     const value = Buffer.from(data ?? []).toString('latin1');
     if (packageField.test(value)) return 'package';
     if (userField.test(value)) evidence = 'login';

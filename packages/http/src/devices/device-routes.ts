@@ -6,7 +6,6 @@ import { Selection, similarUsers } from '@holdfast/client/internal';
 import { outsideScope, type Requester } from '@holdfast/frontend';
 import {
   addressesIn,
-  applicationsOf,
   checkCommand,
   checkQuery,
   deviceIn,
@@ -48,21 +47,26 @@ export const deviceRoutes: readonly Operation[] = [
       if (caller.principal.role !== 'helpdesk') caller.require('read', 'listDevices');
       const search = searchOf(query);
       checkSelectable(caller, 'listDevices', search);
-      const [{ rows, isComplete }, similar] = await actFor(caller, 'listDevices', query, (requester) =>
-        Promise.all([
-          readRows(requester, search.user, selectionOf(requester, search), options),
-          similarUsers(
-            search.user,
-            async (user) => (await selectionOf(requester, { ...search, user }).count(options)) > 0,
-          ),
-        ]),
+      const [{ rows, isComplete }, { applications }, similar] = await actFor(
+        caller,
+        'listDevices',
+        query,
+        (requester) =>
+          Promise.all([
+            readRows(requester, search.user, selectionOf(requester, search), options),
+            selectionOf(requester, search).surveyLogins(options),
+            similarUsers(
+              search.user,
+              async (user) => (await selectionOf(requester, { ...search, user }).count(options)) > 0,
+            ),
+          ]),
       );
       const nameOf = rowNames(rows);
       return json({
         user: search.user,
         items: rows.map((row) => rowDocument(row, nameOf(row), caller)),
         complete: isComplete,
-        applications: applicationsOf(rows.map(([{ id }]) => id)),
+        applications,
         similarUsers: similar,
       });
     },

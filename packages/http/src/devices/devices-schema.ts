@@ -29,7 +29,7 @@ export const devicesSchema = object({
   complete: is(boolean, 'False if the user has more sessions than the 1,000 that the rows cover'),
   applications: is(
     listOf(application),
-    'The applications and tenants of the rows. The user can be a different person in each',
+    "The applications and tenants of the user's own logins. The user can be a different person in each",
   ),
   similarUsers: is(
     listOf(text),

@@ -151,6 +151,7 @@ describeInBrowser('the dashboard, as it is deployed', function (browser) {
   });
 
   it('ends all guards of one application at once, but no application that it has not shown', async () => {
+    await redis.set('shop:transition', 1);
     for (const guard of ['shop:admin:', 'shop:staff-']) await logIn('43', guard);
     await open('helpdesk', 'sessions', { user: '43' });
     await click('Log out everywhere');

@@ -34,13 +34,14 @@ export function describeLimits({ db, application, prefix }: UserSearch): string 
 export function askToLogOut(search: UserSearch, found: Devices): Promise<boolean> {
   const [user, limits] = [quoted(search.user), describeLimits(search)];
   const where = limits || (hasScope ? 'within your token’s scope' : '');
-  // An incomplete list may hide an application.
-  const isOfSeveral = found.applications.length > 1 || !found.complete;
+  const isOfSeveral = found.applications.length > 1;
+  // An incomplete list may have no row of an application.
+  const guards = found.applications.flatMap(({ db, guards }) => guards.map((application) => ({ db, application })));
   const caution =
     ' The same ID can be a different person in each application. To log out of one, choose it under “Show only”.';
   return confirmDeletion({
     title: `Log out user ${user}${limits === '' ? ' everywhere' : ''}?`,
-    facts: { 'Logged in to': [...new Set(found.items.map(placeOf))].join(', ') },
+    facts: { 'Logged in to': [...new Set([...found.items, ...guards].map(placeOf))].join(', ') },
     text: `All of this user’s sessions ${where || 'in every database'} will be deleted. ${CANNOT_BE_UNDONE}${isOfSeveral ? caution : ''}`,
     consent: isOfSeveral ? `Log out user ${user} of all these applications` : undefined,
     yes: 'Log out',
