@@ -178,7 +178,8 @@ describe('session commands in Redis databases', () => {
     await connections[5].set('sess:1', 1);
     for (const command of ['list', 'count', 'delete']) {
       const { exitCode, stderr } = await run(`${command} --prefix sess:`);
-      assert.deepEqual([exitCode, /database 5 has keys with this prefix: add --db 5/.test(stderr)], [0, true]);
+      assert.match(stderr, /database 5 has keys with this prefix: add --db 5/);
+      assert.equal(exitCode, command === 'delete' ? 10 : 0);
     }
     assert.equal((await run('count --prefix other:')).stderr, '');
     assert.equal((await run('get --db 4', '\\u00105:sess:1')).exitCode, 2);

@@ -62,12 +62,21 @@ describe('what an operator is told about deletions', () => {
     it('names the database that has matches', async () => {
       await logIn('42');
       await first.set('blog:1', 1);
-      for (const conditions of ['--user 42 --db 4', '--user 42 --db 0', '--prefix shop: --db 4', '--prefix shop:']) {
+      for (const conditions of ['--user 42 --db 4', '--user 42 --db 0', '--prefix shop: --db 4']) {
         const warnings = await missOf(`delete ${conditions}`);
         assert.match(warnings, /database 5 has .*--db 5\n/, conditions);
         assert.doesNotMatch(warnings, /must match exactly/);
       }
       assert.match(await warningsOf('delete --prefix blog: --db 5'), /database 0 has .*--db 0\n$/);
+    });
+
+    it('fails if no database was given, and another one has keys with the prefix', async () => {
+      await logIn('42');
+      assert.match(await warningsOf('delete --prefix shop:', 0, 10), /^[^\n]*database 5 has .*--db 5\n$/);
+      await first.set('shop:a', 1);
+      assert.match(await warningsOf('delete --prefix shop:', 1, 10), /^[^\n]*database 5 has .*--db 5\n$/);
+      await first.set('shop:a', 1);
+      assert.equal(await warningsOf('delete --prefix shop: --db 0', 1), '');
     });
 
     it("names the token's scope, and is refused only for a database outside it", async () => {

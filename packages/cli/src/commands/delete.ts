@@ -109,11 +109,11 @@ async function deleteMany(
     };
     const deleted = await selection.delete({ ...writeOptions(options), onProgress });
     print(output, deleted, '');
-    const warnings =
-      deleted === 0 ? [await explainEmptyDeletion(deletion)] : await otherDatabaseWarnings(client, filter, options);
+    const elsewhere = await otherDatabaseWarnings(client, filter, options);
+    const warnings = deleted === 0 && elsewhere.length === 0 ? [await explainEmptyDeletion(deletion)] : elsewhere;
     const missed = isByUser ? await missedSessions(deletion, before, deleted) : undefined;
     warnAfterResult(io, options, [...warnings, ...(missed?.warnings ?? [])]);
-    if (missed?.needsAttention) throw new ExitWith(exitCodes.needsAttention);
+    if (elsewhere.length > 0 || missed?.needsAttention) throw new ExitWith(exitCodes.needsAttention);
   });
 }
 
