@@ -164,7 +164,9 @@ describe("the runbooks for users' sessions", function () {
         const headers = { authorization: `Bearer ${token}` };
         const { items } = (await (await fetch(devices, { headers })).json()) as { items: { name: string }[] };
         await fetch(`${devices}&device=${items[0]?.name}&reason=lost`, { method: 'DELETE', headers });
-        const rows = (await run('operators')).stdout.split('\n').filter((row) => row.includes(`\t${user}\t`));
+        // The cluster is younger than the week that the runbook asks for.
+        const { stdout } = await run('operators', '', 'on-call', 10);
+        const rows = stdout.split('\n').filter((row) => row.includes(`\t${user}\t`));
         assert.deepEqual(
           rows.map((row) => row.split('\t').slice(2, 6)),
           [['revoked-one', `alice${db}`, 'lost', 'tablet']],

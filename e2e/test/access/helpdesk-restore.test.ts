@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import { ClusterProcess, succeed } from '../../src/cluster-process.ts';
+import { ClusterProcess, holdfast, succeed } from '../../src/cluster-process.ts';
 
 describe('the role helpdesk', function () {
   this.timeout(300_000);
@@ -27,7 +27,17 @@ describe('the role helpdesk', function () {
     // The restore keeps the token, and does not undo its logout.
     assert.equal(JSON.parse(await call('')).items.length, 1);
     assert.match(await succeed('token', 'list', '--node', joined.address), /^alice\thelpdesk\t/m);
-    const stdout = await succeed('history', '--since', '1h', '--not-by', 'local', '--node', joined.address);
+    const { stdout } = await holdfast([
+      'history',
+      '--since',
+      '1h',
+      '--not-by',
+      'local',
+      '--node',
+      joined.address,
+      '--timeout',
+      '2m',
+    ]);
     assert.match(stdout, /^\S+\t\trestore\t.*\n\S+\tann\trevoked-one\talice\t.*\n$/);
   });
 });

@@ -95,11 +95,12 @@ describe('the history of all users', function () {
         '--token-file',
         tokenFile,
       ]);
-    const { stdout, stderr } = await run('history --since 7d --not-by shop,blog');
-    assert.match(stdout, /^\S+Z\tann\S{2,}\trevoked\talice\tticket 1\t\t0\t\n$/);
+    const { code, stdout, stderr } = await run('history --since 7d --not-by shop,blog');
+    assert.match(stdout, /^\S+Z\tann\S{2,}\trevoked\talice\tticket 1\t\t0\t\t\S*\n$/);
+    assert.equal(code, 10);
     assert.match(stderr, /^warning: the history is complete only since \S+.*\n$/);
     const all = await run(`history --since ${new Date(since).toISOString()} --json`);
-    assert.deepEqual([JSON.parse(all.stdout).items.length, all.stderr], [LOGOUTS + 2, '']);
+    assert.deepEqual([JSON.parse(all.stdout).items.length, all.stderr, all.code], [LOGOUTS + 2, '', 0]);
     const limited = await run('history --since 7d --limit 3');
     assert.deepEqual([limited.stdout.split('\n').length, /--cursor \d/.test(limited.stderr)], [4, true]);
     assert.match((await run('history --user ann --by alice')).stderr, /require --since/);

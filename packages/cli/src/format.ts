@@ -1,8 +1,8 @@
 /** Formats times and untrusted text for display. */
 import { durationUnits } from '@holdfast/base';
 
-/** A spreadsheet takes a cell that begins with one of these signs for a formula. */
-const formulaStart = /^(\s*)([=+\-@\uff1d\uff0b\uff0d\uff20])/;
+/** A spreadsheet takes a cell that begins with one of these signs for a formula, and may split a line at `,` and `;` too. */
+const formulaStart = /((?:^|[,;])\s*)([=+\-@\uff1d\uff0b\uff0d\uff20])/g;
 const signedNumber = /^[+-](inf|\d+(\.\d+)?(e[+-]\d+)?)$/;
 /** The escapes of a backslash, a quote and the signs. */
 const cellEscape = /\\u(005c|0022|003d|002b|002d|0040|ff1d|ff0b|ff0d|ff20)/g;
@@ -45,7 +45,7 @@ export function unescapeCell(cell: string): string {
 /** Like `escapeCell`, for a cell that must remain JSON of the same value. Only the quotes around strings are left. */
 export function escapeJsonCell(json: string): string {
   const safe = json.replace(/\\./g, (pair) => (pair === '\\"' ? escaped('"') : pair));
-  return safe.startsWith('"') ? `"${escapeSign(safe.slice(1))}` : safe;
+  return safe.replace(/"([^"]*)"/g, (_, text: string) => `"${escapeSign(text)}"`);
 }
 
 /** Escapes the terminal and bidirectional controls that `JSON.stringify` leaves. JSON still parses to the same value. */
@@ -54,7 +54,7 @@ export function escapeUnicodeControls(text: string): string {
 }
 
 function escapeSign(text: string): string {
-  return text.replace(formulaStart, (_, space: string, sign: string) => space + escaped(sign));
+  return text.replace(formulaStart, (_, before: string, sign: string) => before + escaped(sign));
 }
 
 function escaped(character: string): string {

@@ -18,12 +18,13 @@ const texts = [
   '\\u0022',
   '"=1"',
   'a\\"',
+  'a,=1+1; @A1',
   'a\tb',
   'a\r\nb',
 ];
 const endingOf = (text: string): HistoryItem => ({
   ...{ endedAt: 60_000, cause: 'deleted', db: 0, createdAt: 1_000, lastAccessedAt: 2_000, by: 'alice' },
-  ...{ user: text, device: text, reason: text, addresses: [text] },
+  ...{ user: text, device: text, reason: text, addresses: [text], application: text },
 });
 const READ_CSV = `import csv, json, sys
 print(json.dumps(list(csv.reader(open(0, encoding='utf-8', newline=''), 'excel-tab', strict=True))))`;
@@ -54,7 +55,7 @@ describe('a list in a pipe', () => {
     const ofUser = new FakeIo();
     ofUser.respond = () => ({ history: { completeSince: 0, items: texts.map(endingOf), cursor: null } });
     for (const [input, columns] of [
-      [(await pagedIo().run('history --since 0')).stdout, 8],
+      [(await pagedIo().run('history --since 0')).stdout, 9],
       [(await ofUser.run('history --user ann')).stdout, 9],
       [await sessionRows(), 8],
     ] as const) {
@@ -67,7 +68,8 @@ describe('a list in a pipe', () => {
         texts.map(() => columns),
       );
       assert.deepEqual(
-        rows.flat().filter((cell) => /^\s*[=+\-@＝]/.test(cell) && !['-2+3', '@ann'].includes(cell)),
+        // A spreadsheet may split a line at commas and semicolons too.
+        rows.flat().filter((cell) => /(^|[,;])\s*[=+\-@＝]/.test(cell) && !['-2+3', '@ann'].includes(cell)),
         [],
       );
     }
@@ -104,7 +106,8 @@ describe('a list in a pipe', () => {
         pagedIo(() => void lengths.push(io.output.length)),
         { tty },
       );
-      const { stdout } = await io.run(`history --since 0${flags}`);
+      const { stdout, exitCode } = await io.run(`history --since 0${flags}`);
+      assert.equal(exitCode, 10, 'one page is incomplete');
       assert.equal(new Set(lengths).size, texts.length);
       if (flags === '') return;
       const { items, complete, cursor } = JSON.parse(stdout);

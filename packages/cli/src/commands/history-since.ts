@@ -3,10 +3,11 @@ import { type FilterTime, historyItemDocument, historySinceDocument, inLogTime }
 import { formatTime } from '@holdfast/base';
 import { type HistoryItem, isRequestError, limits, type RecentHistory, reservedTokenNames } from '@holdfast/protocol';
 import { type ClusterOptions, warnAfterResult, withClient } from '../command.ts';
+import { ExitWith, exitCodes } from '../exit-codes.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { type Cell, type Output, text } from '../output.ts';
 
-const COLUMNS = ['ENDED', 'USER', 'CAUSE', 'BY', 'REASON', 'DEVICE', 'DB', 'ADDRESSES'];
+const COLUMNS = ['ENDED', 'USER', 'CAUSE', 'BY', 'REASON', 'DEVICE', 'DB', 'ADDRESSES', 'APPLICATION'];
 
 export interface SinceOptions extends ClusterOptions {
   readonly since: FilterTime;
@@ -41,10 +42,9 @@ export function listSince(io: Io, options: SinceOptions): Promise<void> {
         output.hint(`No matching sessions are recorded as ended since ${output.logTime(since).human}.`);
       if (cursor !== null && !io.stdout.isGone) output.hint(`To see earlier sessions, add --cursor ${cursor}`);
     }
-    warnAfterResult(io, options, [
-      ...(since > nowMs() ? ['--since is in the future'] : gapsOf(output, history.summary)),
-      ...(await unknownTokens(client, options, history.tokens)),
-    ]);
+    const gaps = since > nowMs() ? ['--since is in the future'] : gapsOf(output, history.summary);
+    warnAfterResult(io, options, [...gaps, ...(await unknownTokens(client, options, history.tokens))]);
+    if (gaps.length > 0) throw new ExitWith(exitCodes.needsAttention);
   });
 }
 
@@ -121,7 +121,8 @@ class PagedHistory {
   }
 }
 
-function rowOf(output: Output, { endedAt, user, cause, by, reason, device, db, addresses }: HistoryItem): Cell[] {
+function rowOf(output: Output, item: HistoryItem): Cell[] {
+  const { endedAt, user, cause, by, reason, device, db, addresses, application = null } = item;
   const time = formatTime(endedAt + output.wallOffsetMs);
-  return [time, user, cause, by, reason, device, db, addresses.join(',') || null].map(text);
+  return [time, user, cause, by, reason, device, db, addresses.join(',') || null, application].map(text);
 }
