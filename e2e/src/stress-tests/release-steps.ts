@@ -79,6 +79,7 @@ const chosenSteps: readonly Step[] = [
   inLane('logins --rounds 20 --steps removals', 45),
   inLane('logins --rounds 20 --steps installations', 5),
   inLane('logouts --rounds 20', 10),
+  inLane('history-export', 3),
   alone('login-checks', 1),
   alone('express-rate', 1),
   alone('stream-libraries', 10),

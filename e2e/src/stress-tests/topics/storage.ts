@@ -41,6 +41,15 @@ export const storageTests: StressTests = {
     smoke: '--all',
     program: 'e2e/src/history/main.ts',
   },
+  'history-export': {
+    does: "Ends SIZE logins whose users, agents and reasons have quotes, formulas and control characters, and pipes their history into Python's readers for CSV and JSON.",
+    passesIf:
+      'the command needs at most 128 MiB of heap, and each reader gets every ending once, unchanged, and no formula',
+    minutes: 3,
+    smoke: '3000',
+    size: 1_000_000,
+    load: async () => (await import('../../history/export.ts')).proveExport,
+  },
   backup: {
     does: 'Takes a full and three incremental backups of SIZE sessions under load, and restores them.',
     passesIf: 'each point-in-time restore matches an independent record; every flipped byte is detected',
