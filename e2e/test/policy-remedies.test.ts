@@ -86,13 +86,15 @@ describe('the remedies for a wrong policy, under an application that sends SESSI
     assert.deepEqual(await policyFindings(cluster), []);
   });
 
-  it('undo a removal that breaks the logins, and correct a mistyped pattern', async () => {
+  it('avoid a removal that breaks the logins, and correct a mistyped pattern', async () => {
     await logIn(shop, 'bob');
-    const removed = await run("holdfast policy remove 'sess:*'");
+    const refusal = await run("! holdfast policy remove 'sess:*'");
+    await logIn(shop, 'bob');
+    await run("holdfast policy remove 'sess:*' --force");
     await assert.rejects(logIn(shop, 'bob'), /no policy covers/);
     await run(adviceIn(await run("holdfast policy set '^sess:' --db 3"), /regular expression/));
     await logIn(shop, 'bob');
-    await run(`holdfast policy remove 'sess:*' && ${adviceIn(removed, /SESSION\.SETUSER/)}`);
+    await run(adviceIn(refusal, /--force/));
     await logIn(shop, 'bob');
   });
 

@@ -76,7 +76,10 @@ export class Holdfast implements Store {
   async setPolicy(line: string): Promise<AsyncDisposable & { readonly pattern: string }> {
     const { pattern, options } = parsePolicy(line);
     await this.cluster.run('policy', 'set', pattern, ...options);
-    return { pattern, [Symbol.asyncDispose]: async () => void (await this.cluster.run('policy', 'remove', pattern)) };
+    return {
+      pattern,
+      [Symbol.asyncDispose]: async () => void (await this.cluster.run('policy', 'remove', pattern, '--force')),
+    };
   }
 
   /** The sum over all nodes and policies. */

@@ -28,7 +28,6 @@ describe('policy and set-user commands', () => {
       pattern: 'sess:*',
       db: 2,
       removed: true,
-      warnings: [],
     });
     assert.deepEqual(await json('policy list'), { items: [] });
     assert.match(audited.join('\n'), /set-policy .*: ok pattern="sess:\*" db=2 stayDeletedMs=7200000/);
@@ -134,20 +133,26 @@ describe('policy and set-user commands', () => {
     assert.deepEqual((await json('policy set sess:* --db 6')).warnings, []);
   });
 
-  it('do not warn at a removal that leaves only login records, which need no policy', async () => {
+  it('allow a removal that leaves only login records, which need no policy', async () => {
     await run('policy set records:*');
     await redis.call('SESSION.CREATE', `records:login:d${'0'.repeat(31)}`, 'bob', '{}', 'PX', 600_000);
     assert.equal((await run('policy remove records:*')).stderr, '');
   });
 
-  it('warn at a removal if keys with a user are left without a policy', async () => {
+  it('refuse a removal that leaves keys with a user without a policy, unless it is forced', async () => {
     await redis.set('own:1', 1);
     for (const pattern of ['own*', 'own:*']) await run(`policy set ${pattern} --touch-after 1%`);
     await run('set-user own:1 bob');
     assert.equal((await run('policy remove own*')).stderr, '');
     const { stderr, exitCode } = await run('policy remove own:*');
-    assert.match(stderr, /SESSION\.SETUSER.*: holdfast policy set 'own:\*' --stay-deleted 1s --touch-after 1%\n$/);
-    assert.equal(exitCode, 0);
+    assert.match(
+      stderr,
+      /SESSION\.SETUSER.*--force.*: holdfast policy set 'own:\*' --stay-deleted 1s --touch-after 1%\n$/s,
+    );
+    assert.equal(exitCode, 2);
+    assert.equal((await run('set-user own:1 bob')).exitCode, 0);
+    assert.equal((await run('policy remove own:* --force')).exitCode, 0);
+    assert.doesNotMatch((await run('policy list')).stdout, /own/);
   });
 
   it('refuse a policy for a cache', async () => {

@@ -1,6 +1,6 @@
-/** What an operator should know about a policy that was just set or removed. */
+/** What an operator should know about a policy that was just set. */
 import { formatDuration } from '@holdfast/base';
-import { policyRemoveCommand, policySetCommand, UNBLOCKING_MS } from '@holdfast/monitoring';
+import { policyRemoveCommand } from '@holdfast/monitoring';
 import { describePolicy, KeyPattern, type PolicySettings } from '@holdfast/protocol';
 import type { KeySurvey } from './key-survey.ts';
 
@@ -11,16 +11,6 @@ export interface MatchingKeys extends Omit<KeySurvey, 'indexOf'> {
 /** @param all every policy, in order of precedence */
 export function policyWarnings(policy: PolicySettings, keys: MatchingKeys, all: readonly PolicySettings[]): string[] {
   return [...otherKeyWarnings(policy, keys), ...overlapWarnings(policy, all)];
-}
-
-/** @param keys the matching keys that no other policy covers */
-export function removalWarnings(policy: PolicySettings, keys: KeySurvey): string[] {
-  if (keys.withUser === 0) return [];
-  const unblocking = { ...policy, stayDeletedMs: Math.min(policy.stayDeletedMs, UNBLOCKING_MS) };
-  return [
-    `keys with a user now have no policy (${keys.withUser} ${among(keys)}). If the application sends SESSION.SETUSER, ` +
-      `that is refused, and its logins fail. To allow it again without blocking deleted keys, run: ${policySetCommand(unblocking)}`,
-  ];
 }
 
 function among({ accuracy, examined }: Pick<KeySurvey, 'accuracy' | 'examined'>): string {
