@@ -7,17 +7,22 @@ export interface KeyFileFlags {
   readonly json?: true;
 }
 
-/** Returns the options for opening a stopped node's data directory, with the key file that `start` would use. */
+/** The key file that `start` would use. */
+export function keyFileOf(io: Io, flags: KeyFileFlags): { readonly encryptionKeyFile?: string } {
+  const encryptionKeyFile = flags.encryptionKeyFile ?? io.env.HOLDFAST_ENCRYPTION_KEY_FILE;
+  return encryptionKeyFile ? { encryptionKeyFile } : {};
+}
+
+/** Returns the options for opening a stopped node's data directory. */
 export function stoppedNodeOptions(
   io: Io,
   dataDirectory: string,
   flags: KeyFileFlags,
   warn: (warning: string) => void = warningsOf(io, flags),
 ): StoppedNodeOptions {
-  const encryptionKeyFile = flags.encryptionKeyFile ?? io.env.HOLDFAST_ENCRYPTION_KEY_FILE;
   return {
     dataDirectory,
-    ...(encryptionKeyFile ? { encryptionKeyFile } : {}),
+    ...keyFileOf(io, flags),
     log: (level, message) => {
       if (level === 'warn' || level === 'error') warn(message);
     },

@@ -165,10 +165,17 @@ describe('the state of a backup at a point in time', () => {
 });
 
 describe('backup create', () => {
-  it('warns that the variable of a node does not encrypt it', async () => {
-    const io = new FakeIo();
-    io.env = { HOLDFAST_ENCRYPTION_KEY_FILE: 'keys' };
-    assert.match((await io.run('backup create /dev/null')).stderr, /does not encrypt this backup/);
+  const scratch = useTemporaryDirectory();
+
+  it("encrypts with the key file of the node's variable", async () => {
+    const [keys, backup] = [join(scratch, 'keys'), join(scratch, 'backup')];
+    await new FakeIo().run(['key', 'create', keys]);
+    const cluster = await FakeCluster.start();
+    const connect = async () => ({ ...cluster.client, close: async () => {} });
+    const io = Object.assign(new FakeIo(), { connect, env: { HOLDFAST_ENCRYPTION_KEY_FILE: keys } });
+    assert.equal((await io.run(['backup', 'create', backup])).exitCode, 0);
+    assert.match((await new FakeIo().run(['backup', 'verify', backup])).stderr, /is encrypted/);
+    assert.equal((await new FakeIo().run(['backup', 'verify', backup, '--encryption-key-file', keys])).exitCode, 0);
   });
 
   describe('with --series --json', () => {

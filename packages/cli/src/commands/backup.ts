@@ -21,7 +21,7 @@ import { type ClusterOptions, clusterCommand, newCommand, warningsOf, withClient
 import type { Io } from '../io.ts';
 import { Output, size, text } from '../output.ts';
 import { definedOf, integerOption, pathOption, usageError } from '../parse.ts';
-import { type KeyFileFlags, stoppedNodeOptions } from '../stopped-node-options.ts';
+import { type KeyFileFlags, keyFileOf, stoppedNodeOptions } from '../stopped-node-options.ts';
 
 interface CreateOptions extends ClusterOptions, KeyOptions {
   readonly incremental?: true;
@@ -87,7 +87,7 @@ function createCommand(io: Io): Command {
     .action((directory: string, flags: CreateOptions) => {
       const warnings: string[] = [];
       const warn = flags.json ? (warning: string) => void warnings.push(warning) : warningsOf(io, flags);
-      const options: TakeOptions = { ...flags, warn, warnings };
+      const options: TakeOptions = { ...flags, ...keyFileOf(io, flags), warn, warnings };
       if (options.keep !== undefined && options.series === undefined)
         throw usageError('--keep counts the chains of a series', 'add --series, or remove --keep');
       return options.data === undefined
@@ -115,8 +115,6 @@ async function createOffline(io: Io, data: string, directory: string, options: T
 
 async function create(io: Io, directory: string, options: TakeOptions): Promise<void> {
   const { warn, warnings } = options;
-  if (options.encryptionKeyFile === undefined && io.env.HOLDFAST_ENCRYPTION_KEY_FILE)
-    warn('HOLDFAST_ENCRYPTION_KEY_FILE does not encrypt this backup; use --encryption-key-file');
   await withClient(io, options, async (client) => {
     const take = options.series ? takeInSeries : takeInChain;
     const { path, backup, holdProblem } = await take(io, client, directory, options);
