@@ -135,6 +135,16 @@ describe('import and export against a node', () => {
     assert.match(exported.stderr, /skipped, empty object or array: 1 \(empty\)/);
   });
 
+  it('exits with 10 if its database or prefix selects no key', async () => {
+    await t.source.set('sess:1', 'x');
+    for (const command of [`import ${url()}`, `export --replace ${url()}`]) {
+      const exitCodes = [];
+      for (const selection of ['/2', ' --prefix session:', '/0 --prefix sess:', '/0 --prefix sess:'])
+        exitCodes.push((await connected().run(command + selection)).exitCode);
+      assert.deepEqual(exitCodes, [10, 10, 0, 0], command);
+    }
+  });
+
   it('prints a line for each key that it could not delete', async () => {
     await fill(t.source, 'k', 120);
     const io = connected();

@@ -90,7 +90,7 @@ async function exportToRedis(io: Io, url: string, flags: ExportFlags): Promise<v
     };
     const report = await migration.run((options) => runExport(client, { ...options, ...settings }));
     print(output, report);
-    migration.exit(report.skipped, report.obstacles);
+    migration.exit(report, database, [report.copied, report.deleted]);
   });
 }
 

@@ -68,7 +68,7 @@ async function importRedis(io: Io, url: string, flags: ImportFlags): Promise<voi
       runImport(client, { ...options, source, sourceName, again, allowMassDelete }),
     );
     print(output, report);
-    migration.exit(report.skipped);
+    migration.exit(report, source.database, Object.values(report.outcomes));
   });
 }
 

@@ -88,9 +88,18 @@ export class Migration {
     }
   }
 
-  /** Sets the exit code, after the report is printed. */
-  exit(skipped: readonly NotedKeys[], obstacles: readonly string[] = []): void {
-    if (skipped.length > 0 || (this.#flags.strict === true && obstacles.length > 0))
+  /**
+   * Sets the exit code, after the report is printed.
+   * @param counts of the keys, by what happened to them
+   */
+  exit(
+    { skipped, obstacles = [] }: { readonly skipped: readonly NotedKeys[]; readonly obstacles?: readonly string[] },
+    database: number | undefined,
+    counts: readonly number[],
+  ): void {
+    // A cutover after such a mistake would log everybody out.
+    const isUnmatched = (database ?? this.#flags.prefix) !== undefined && counts.every((count) => count === 0);
+    if (skipped.length > 0 || isUnmatched || (this.#flags.strict === true && obstacles.length > 0))
       throw new ExitWith(exitCodes.needsAttention);
     if (this.#stopped !== undefined) exitAfter(this.#stopped);
   }
