@@ -81,6 +81,7 @@ const chosenSteps: readonly Step[] = [
   inLane('logouts --rounds 20', 10),
   inLane('token-recipes 300', 3),
   inLane('toolchains linters esbuild rollup next-auth', 4),
+  inLane('history-export', 3),
   alone('login-checks', 1),
   alone('express-rate', 1),
   alone('stream-libraries', 10),

@@ -92,8 +92,8 @@ export class SessionMachine {
     this.#lazyRecords = new LazyRecords(records);
     const history = new SessionHistory(state, loaded.history, options.history, yieldTurn);
     this.history = history;
-    const erasedRevision = options.history === undefined ? 0 : history.floorRevision;
-    this.#events = new EventLog(state.revision, events, options.history?.retentionMs, erasedRevision);
+    this.#events = new EventLog(state.revision, events, options.history?.retentionMs);
+    if (options.history !== undefined) this.#events.erasedRevision = history.floorRevision;
     const staging = new RestoreStaging(store.tables.system);
     const kept = {
       state,
@@ -119,7 +119,8 @@ export class SessionMachine {
     this.restores = new Restores({ ...kept, ...this.#reading, staging, flush: () => this.flush() });
     this.#runner = new CommandRunner(this.#context, changes);
     const applied = { context: this.#context, clients, events: this.#events, restores: this.restores };
-    this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer: options.observer });
+    const { observer, erasedIndex = 0 } = options;
+    this.#applier = new EntryApplier({ ...applied, runner: this.#runner, memory: store, observer, erasedIndex });
     this.#lister = new Lister({ records, userIndexes, shards: this.shards, cursorSecret, yieldTurn });
     this.treeCheck = new TreeCheck(state, records, yieldTurn, hashBytes);
     this.census = new Census(state, this.#lister, () => this.#refuseScans());
@@ -212,6 +213,10 @@ export class SessionMachine {
 
   get tokens(): Pick<MachineState['tokens'], 'get' | 'list'> {
     return this.#state.tokens;
+  }
+
+  get revokedTokens(): Pick<MachineState['revokedTokens'], 'export'> {
+    return this.#state.revokedTokens;
   }
 
   get policies(): Pick<MachineState['policies'], 'all' | 'list' | 'observe' | 'policyOf'> {
@@ -416,7 +421,7 @@ export class SessionMachine {
   /**
    * Streams the whole state at one applied index from a frozen view, while applying continues. Always call `release`,
    * even if the chunks were not read to the end.
-   * @param options.withoutMembers for a backup: omits the members, tokens and requests to retain the log
+   * @param options.withoutMembers for a backup: omits the members, the tokens' verifiers and requests to retain the log
    * @throws as `flush`, or NOT_READY while a restore is partly applied. Reading the chunks may throw `ENGINE_DAMAGED`.
    */
   async snapshotChunks(options: SnapshotOptions = {}): Promise<StateSnapshot> {

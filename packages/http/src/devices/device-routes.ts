@@ -7,7 +7,6 @@ import { outsideScope, type Requester } from '@holdfast/frontend';
 import { DeviceEnding, type DeviceRow, parseName, readRows, rowNames } from '@holdfast/logins';
 import {
   addressesIn,
-  applicationsOf,
   checkCommand,
   checkQuery,
   deviceIn,
@@ -46,21 +45,26 @@ export const deviceRoutes: readonly Operation[] = [
       if (caller.principal.role !== 'helpdesk') caller.require('read', 'listDevices');
       const search = searchOf(query);
       checkSelectable(caller, 'listDevices', search);
-      const [{ rows, isComplete }, similar] = await actFor(caller, 'listDevices', query, (requester) =>
-        Promise.all([
-          readRows(requester, search.user, selectionOf(requester, search), options),
-          similarUsers(
-            search.user,
-            async (user) => (await selectionOf(requester, { ...search, user }).count(options)) > 0,
-          ),
-        ]),
+      const [{ rows, isComplete }, { applications }, similar] = await actFor(
+        caller,
+        'listDevices',
+        query,
+        (requester) =>
+          Promise.all([
+            readRows(requester, search.user, selectionOf(requester, search), options),
+            selectionOf(requester, search).surveyLogins(options),
+            similarUsers(
+              search.user,
+              async (user) => (await selectionOf(requester, { ...search, user }).count(options)) > 0,
+            ),
+          ]),
       );
       const nameOf = rowNames(rows);
       return json({
         user: search.user,
         items: rows.map((row) => rowDocument(row, nameOf(row), caller)),
         complete: isComplete,
-        applications: applicationsOf(rows.map(([{ id }]) => id)),
+        applications,
         similarUsers: similar,
       });
     },
