@@ -287,6 +287,7 @@ export class LossyReplay {
     const areIndexesKnown = areLostUsersKnown && this.lostRestore === undefined;
     return (
       command.type === 'evict' ||
+      (command.type === 'revoke-keys' && command.requiredIds?.some((id) => this.#isDoubtful(id))) ||
       ids.some((id) => this.#isDoubtful(id) || (this.#overwritten.has(id) && this.#dependsOnCreation(command))) ||
       users.some((user) => !areIndexesKnown || this.#isIndexInDoubt(user, command)) ||
       this.#drift.affects(command)
