@@ -6,6 +6,7 @@ import { testService } from '../../../test-kit/src/test-service.ts';
 import { clusterQueries, queries, writes } from '../../protocol/src/operations/table.ts';
 import { rootPrincipal } from '../src/principal.ts';
 import { Recorder } from '../src/requests/recorder.ts';
+import { proxiedCommandOf } from '../src/requests/slow-requests.ts';
 import { Submission } from '../src/requests/submission.ts';
 
 /** Apart from administration, only these are left out: they wait by design, or report on the cluster. */
@@ -46,5 +47,20 @@ describe('every native operation reaches the slow log', () => {
   it('when its reply is large', () => {
     const data = new Uint8Array(300_000);
     assert.deepEqual(missing('size', 0, { data, output: data, items: [{ id: 'a', data }], values: [data] }), []);
+  });
+});
+
+describe("the slow log's name for a proxy's request", () => {
+  it('tells the commands on devices from those on users', () => {
+    const deletion = { type: 'revoke-keys', user: 'ann', db: 0, prefix: 'shop:login:', exceptId: null } as const;
+    const list = { type: 'list', filter: { user: 'ann', prefix: 'shop:login:' }, limit: 1, cursor: null } as const;
+    const endings = [
+      { ...deletion, requiredIds: [] },
+      { ...deletion, exceptId: 'own', requiredIds: ['own'] },
+    ];
+    assert.deepEqual(
+      [deletion, ...endings, list, { ...list, withData: true }].map(proxiedCommandOf),
+      ['DELUSER', 'ENDDEVICE', 'ENDOTHERS', 'LIST', 'DEVICES'].map((name) => `SESSION.${name}`),
+    );
   });
 });
