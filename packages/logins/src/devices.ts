@@ -1,9 +1,9 @@
 /** Lists and ends a user's devices for an application. Each deletion requires the records of the request that asks for it. */
 import type { Requester } from '@holdfast/frontend';
-import { DEVICE_ID_LENGTH, isInScope, isRequestError, locate, mayBeApplied, type Scope } from '@holdfast/protocol';
-import { type RecordName, requireCallers } from './callers.ts';
+import { DEVICE_ID_LENGTH, isRequestError, locate, mayBeApplied, type Scope } from '@holdfast/protocol';
+import { isRecorded, type RecordName, requireCallers } from './callers.ts';
 import { renameRecord } from './create.ts';
-import { LoginFailure } from './failures.ts';
+import { failAsRead, isNoLogin, LoginFailure } from './failures.ts';
 import { isListed, type LoginRecord, type Row, rowsOf } from './rows.ts';
 import { deleteUserKeys, listUserKeys, type Reason } from './user-keys.ts';
 
@@ -60,7 +60,8 @@ export async function endDevice(
 }
 
 /**
- * Renames the caller's records, which ends the copies of its cookie, and then deletes the user's others.
+ * Deletes the user's other records, and renames the caller's, which ends the copies of its cookie. The rename comes second, because a
+ * caller whose command fails keeps its old ID. A copy can create records until then, so the deletion is repeated afterwards.
  * @param newIds the new IDs of callers' records, by their old ones
  * @returns the number of records deleted
  */
@@ -70,23 +71,33 @@ export async function endOthers(
   newIds: ReadonlyMap<string, string>,
   reason: Reason,
 ): Promise<number> {
-  await requireCallers(
-    requester,
-    callers.filter(({ id }) => !newIds.has(id)),
-  );
   const steps = new Steps(requester, reason);
+  const deleteAllBut = (kept: readonly string[]): Promise<number> =>
+    steps.delete(
+      scopes.map((scope) => ({ user, ...scope, exceptId: kept[0] ?? null })),
+      kept,
+    );
+  const ids = await Promise.all(callers.map((caller) => currentIdOf(requester, caller, newIds.get(caller.id))));
+  if (!ids.some((id) => newIds.has(id))) return deleteAllBut(ids);
+  // A caller can be missing because an earlier copy of this command has just renamed it. The next steps tell.
+  const deleted = await deleteAllBut(ids).catch((error) => (isNoLogin(error) ? 0 : Promise.reject(error)));
   for (const caller of callers) {
     const newId = newIds.get(caller.id);
     if (newId !== undefined) await steps.rename(caller, newId);
   }
-  const required = callers.map(({ id }) => newIds.get(id) ?? id);
-  const own = required.filter((_, at) => callers[at]?.user === user);
-  // An exception outside the scope spares nothing, but tells the history that a device has ended the others.
-  const keptIn = (scope: Scope): string | null => own.findLast((id) => isInScope(scope, id)) ?? required[0] ?? null;
-  return steps.delete(
-    scopes.map((scope) => ({ user, ...scope, exceptId: keptIn(scope) })),
-    required,
-  );
+  return deleted + (await deleteAllBut(callers.map(({ id }) => newIds.get(id) ?? id)));
+}
+
+/** A command that is sent again finds its caller under the new ID. @throws {LoginFailure} */
+async function currentIdOf(requester: Requester, caller: RecordName, newId: string | undefined): Promise<string> {
+  // In this order, a concurrent rename cannot make both IDs seem to exist.
+  const isTaken = newId !== undefined && (await requester.meta(newId).catch(failAsRead)) !== undefined;
+  if (await isRecorded(requester, caller)) {
+    if (isTaken) throw new LoginFailure('new-key-exists');
+    return caller.id;
+  }
+  if (newId !== undefined && (await isRecorded(requester, { ...caller, id: newId }))) return newId;
+  throw new LoginFailure('no-login');
 }
 
 /** The writes of one command. Once one of them has changed a key, no error may say that nothing was written. */
@@ -124,7 +135,7 @@ class Steps {
       errors.find((each) => isRequestError(each) && mayBeApplied(each.failure)) ??
       errors.find((each) => each instanceof LoginFailure && each.written > 0) ??
       errors[0];
-    if (this.#written === 0 || (error instanceof LoginFailure && error.kind === 'no-login')) throw error;
+    if (this.#written === 0 || isNoLogin(error)) throw error;
     throw new LoginFailure('unfinished', error instanceof LoginFailure ? (error.cause ?? error) : error, this.#written);
   }
 }

@@ -31,6 +31,10 @@ export class LoginFailure extends Error {
   }
 }
 
+export function isNoLogin(error: unknown): boolean {
+  return error instanceof LoginFailure && error.kind === 'no-login';
+}
+
 export function failAsRead(error: unknown): never {
   throw new LoginFailure('read', error);
 }

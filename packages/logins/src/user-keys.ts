@@ -1,18 +1,22 @@
 /** Lists and deletes a user's keys within one database and prefix. */
-import type { Requester } from '@holdfast/frontend';
+import type { RequestOptions } from '@holdfast/client';
+import { Requester } from '@holdfast/frontend';
 import {
   type Answers,
   filtersOfScope,
   isInScope,
   isRequestError,
+  isWrite,
   type ListFilter,
   type ListItem,
   limits,
+  type Operation,
   prefixOf,
+  type Request,
   type RequestOf,
   type Scope,
 } from '@holdfast/protocol';
-import { failAsRead, LoginFailure } from './failures.ts';
+import { failAsRead, isNoLogin, LoginFailure } from './failures.ts';
 import { closeTransition } from './transitions.ts';
 
 /** Bound the memory of a list. */
@@ -79,19 +83,43 @@ function failIfNoLogin(error: unknown): never {
   throw isRequestError(error) && error.code === 'NOT_FOUND' ? new LoginFailure('no-login') : error;
 }
 
+/** Reads the required keys before each write, so that it deletes only keys that it has listed while those existed. */
+class RequiringRequester extends Requester {
+  readonly #requester: Requester;
+  readonly #requiredIds: readonly string[];
+
+  constructor(requester: Requester, requiredIds: readonly string[]) {
+    super(requester.service, requester.principal);
+    this.#requester = requester;
+    this.#requiredIds = requiredIds;
+  }
+
+  override async execute<O extends Operation>(
+    request: Extract<Request, { type: O }>,
+    options?: RequestOptions,
+  ): Promise<Answers[O]> {
+    const found = isWrite(request) ? await Promise.all(this.#requiredIds.map((id) => this.#requester.meta(id))) : [];
+    if (found.includes(undefined)) throw new LoginFailure('no-login');
+    return this.#requester.execute(request, options);
+  }
+}
+
 /** Deletes the keys of a user who has more than the index lists, and adds their number to that of the `indexed` ones. */
 async function deleteUnindexed(
   requester: Requester,
-  { user, db, prefix, exceptId }: RequestOf<'revoke-keys'>,
+  { user, db, prefix, exceptId, requiredIds = [] }: RequestOf<'revoke-keys'>,
   reason: Reason,
   indexed: number,
 ): Promise<number> {
   const scope = { db, prefix };
+  // Without an exception, the prefix names a record that was listed before the command, and that may be a required one.
+  const keptIds = exceptId === null ? [] : requiredIds;
+  const deleter = new RequiringRequester(requester, keptIds);
   let deleted = indexed;
   const deleteAt = async (filter: ListFilter): Promise<void> => {
     const isExact = exceptId === null && filter.prefix !== undefined;
-    const except = (id: string): boolean => id === exceptId || !isInScope(scope, id);
-    deleted += await requester.deleteMatching(filter, isExact ? reason : { ...reason, except });
+    const except = (id: string): boolean => id === exceptId || keptIds.includes(id) || !isInScope(scope, id);
+    deleted += await deleter.deleteMatching(filter, isExact ? reason : { ...reason, except });
   };
   const [text = { user }, binary] = filtersOf(user, scope);
   const hasBinaryKeys = async (): Promise<boolean> =>
@@ -105,6 +133,6 @@ async function deleteUnindexed(
     await deleteAt({ user });
     return deleted;
   } catch (error) {
-    throw new LoginFailure('unfinished', error, deleted);
+    throw isNoLogin(error) ? error : new LoginFailure('unfinished', error, deleted);
   }
 }

@@ -1,5 +1,8 @@
 // Tier: short
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { Requester } from '@holdfast/frontend';
+import { limits, type Request, RequestError } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 type Row = [id: string, kind: string, state: string, isCurrent: number, count: number, ...rest: unknown[]];
@@ -11,6 +14,7 @@ describe('the commands on devices', () => {
   beforeEach(() => {
     prefix = `app${++tests}:login:`;
   });
+  afterEach(() => mock.restoreAll());
   const id = (name: string) => name.padEnd(32, '0');
   const key = (name: string) => prefix + id(name);
   const as = (name: string, user = 'ann') => ['CALLER', key(name), user];
@@ -28,6 +32,14 @@ describe('the commands on devices', () => {
   const endDevice = (name: string, ...options: string[]) =>
     redis.call('SESSION.ENDDEVICE', 'ann', id(name), 'PREFIX', prefix, ...options);
   const endOthers = (...options: string[]) => redis.call('SESSION.ENDOTHERS', 'ann', 'PREFIX', prefix, ...options);
+  /** Runs `step` before each of the node's requests of this type. */
+  const before = (type: Request['type'], step: () => Promise<unknown>) => {
+    const { execute } = Requester.prototype;
+    mock.method(Requester.prototype, 'execute', async function (this: Requester, ...args: Parameters<typeof execute>) {
+      if (args[0].type === type) await step();
+      return execute.apply(this, args);
+    });
+  };
 
   it('list each kind of record, and fold the pending and the machine ones apart from the caller', async () => {
     await create('t1');
@@ -84,6 +96,58 @@ describe('the commands on devices', () => {
       (await rows('PREFIX', guard)).map(([one]) => one),
       [id('d5'), id('d3')],
     );
+  });
+
+  it('rename nothing if the deletion is refused, as during a held upgrade', async () => {
+    await createAll('d1', 'd2');
+    const problem = 'this needs state machine version 11';
+    before('revoke-keys', () => Promise.reject(new RequestError({ code: 'NOT_SUPPORTED', problem })));
+    await assert.rejects(endOthers(...as('d1'), 'RENAME', key('d1'), key('d3')), /ERR this needs state machine/);
+    assert.deepEqual(await left(), ['d1', 'd2']);
+  });
+
+  it("end the token that a copy of the caller's cookie creates just before the rename", async () => {
+    await createAll('d1', 'd2');
+    const { regenerate } = Requester.prototype;
+    mock.method(Requester.prototype, 'regenerate', async function (this: Requester, from: string, to: string) {
+      await other.call('SESSION.CREATE', key('k1'), 'ann', '{}', 'PX', 60_000, ...as('d1'));
+      return regenerate.call(this, from, to);
+    });
+    assert.deepEqual([await endOthers(...as('d1'), 'RENAME', key('d1'), key('d3')), await left()], [2, ['d3']]);
+  });
+
+  it('serve a command that is sent again while it is still running', async () => {
+    await createAll('d1', 'd2');
+    const options = [...as('d1'), 'RENAME', key('d1'), key('d3')];
+    before('revoke-keys', () => {
+      mock.restoreAll();
+      return other.call('SESSION.ENDOTHERS', 'ann', 'PREFIX', prefix, ...options);
+    });
+    assert.deepEqual([await endOthers(...options), await left()], [0, ['d3']]);
+  });
+
+  it('keep every caller under one prefix', async () => {
+    await createAll('d1', 'i1', 'd2');
+    const options = [...as('d1'), ...as('i1'), 'RENAME', key('d1'), key('d3')];
+    assert.deepEqual([await endOthers(...options), await endOthers(...options), await left()], [1, 0, ['d3', 'i1']]);
+  });
+
+  it('end more records than the index lists, but no login that began after the caller had ended', async () => {
+    const client = server.node.client();
+    const ids = Array.from({ length: limits.sessionsPerUserMax }, (_, at) => key(`k${1_000 + at}`));
+    const createMany = () => Promise.all(ids.map((one) => client.store(one, '{}', { user: 'ann' })));
+    await createMany();
+    await createAll('d1', 'i1', 'd2');
+    await endOthers(...as('d1'), ...as('i1'), 'RENAME', key('d1'), key('d3'));
+    assert.deepEqual(await left(), ['d3', 'i1']);
+    await createMany();
+    before('list', async () => {
+      mock.restoreAll();
+      await other.call('SESSION.DELUSER', 'ann', 'PREFIX', prefix);
+      await other.call('SESSION.CREATE', key('d4'), 'ann', '{}', 'PX', 60_000);
+    });
+    await assert.rejects(endOthers(...as('d3')), /NOLOGIN/);
+    assert.deepEqual(await left(), ['d4']);
   });
 
   it("do nothing for a caller whose record is gone, or is another user's", async () => {

@@ -120,7 +120,8 @@ export function runRevokeKeys(context: Context, command: RequestOf<'revoke-keys'
   const missing = command.requiredIds?.find((id) => (scope && !isInScope(scope, id)) || !peekLive(context, id));
   if (missing !== undefined) return notFound(missing);
   const { ids, untracked } = sessionsOf(context, command.user);
-  const matching = ids.filter((id) => id !== command.exceptId && isInScope(command, id));
+  const kept = command.exceptId === null ? [] : [command.exceptId, ...(command.requiredIds ?? [])];
+  const matching = ids.filter((id) => !kept.includes(id) && isInScope(command, id));
   const causeOf = causeOfRevocation(prefixOf(command.db) + command.prefix, command.exceptId);
   const { deleted } = removeByIds({ ...context, isAtomic: true }, matching, causeOf);
   return done('revoke-keys', { deleted, left: untracked });

@@ -33,20 +33,25 @@ export async function raceEndings({ world, inputs, machines, token }: CallerPort
   const created = await Promise.all([owner, thief, third].map((key) => create(key)));
   if (created.some((reply) => reply !== 'OK')) return;
 
-  const [renamed, stolen, { restores }] = [newKey('d'), newKey('k'), world.model.oracle];
+  const [renamed, stolen, { restores }] = [random.pick([owner, newKey('d')]), newKey('k'), world.model.oracle];
   const restoresBefore = restores.size;
+  const isRenamed = renamed !== owner;
   const replies = await Promise.all([
-    send('session.endothers', user, ...as(owner), 'RENAME', owner, renamed),
+    send('session.endothers', user, ...as(owner), ...(isRenamed ? ['RENAME', owner, renamed] : [])),
     random.chance(0.5)
       ? send('session.endothers', user, ...as(thief))
       : send('session.enddevice', user, renamed.slice(prefix.length), ...as(thief)),
-    create(stolen, 'CALLER', thief, user),
+    // A rename also ends the copies of the owner's cookie.
+    create(stolen, 'CALLER', isRenamed ? random.pick([thief, owner]) : thief, user),
   ]);
   const [ofOwner, ofThief] = replies;
   // A restore may bring back or drop any of the records.
   if (typeof ofOwner !== 'number' || restores.size > restoresBefore) return;
   // Whichever of them ends the other one first, the second has no login any more.
-  if ((typeof ofThief === 'number' && ofThief > 0) || [owner, thief, third, stolen].some(exists))
+  if (
+    (typeof ofThief === 'number' && ofThief > 0) ||
+    [owner, thief, third, stolen].some((key) => key !== renamed && exists(key))
+  )
     throw new Violation(INVARIANT, `${application} has a survivor or a second winner after ${show(replies)}`);
   const rows = await send('session.devices', user, ...as(renamed));
   const isOwn = (row: Resp): boolean => Array.isArray(row) && prefix + row[0] === renamed && row[3] === 1;

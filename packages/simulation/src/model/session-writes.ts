@@ -166,7 +166,9 @@ export class Write {
       case 'revoke-keys': {
         for (const id of command.requiredIds ?? [])
           if (!isWithin(this.#scope, id) || !this.#get(id)) throw new ExpectedFailure({ code: 'NOT_FOUND', id });
-        const ids = this.#idsOf(command.user).filter((id) => id !== command.exceptId && isWithin(command, id));
+        const isKept = (id: string) =>
+          command.exceptId !== null && (id === command.exceptId || command.requiredIds?.includes(id));
+        const ids = this.#idsOf(command.user).filter((id) => !isKept(id) && isWithin(command, id));
         return { deleted: this.remove(ids, (id) => causeOfRevocation(command, id)), left: 0 };
       }
       case 'set-user':

@@ -15,7 +15,10 @@ export interface RevokeKeysCommand extends Scope {
   readonly user: string;
   /** The ID of a session that is kept. */
   readonly exceptId: string | null;
-  /** Unless all of these sessions exist, within the token's scope, the command fails with NOT_FOUND and deletes nothing. */
+  /**
+   * Unless all of these sessions exist, within the token's scope, the command fails with NOT_FOUND and deletes nothing. With an
+   * `exceptId`, they are kept too.
+   */
   readonly requiredIds?: readonly string[] | undefined;
 }
 

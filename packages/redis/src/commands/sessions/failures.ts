@@ -34,7 +34,7 @@ export function fail(error: unknown): never {
       throw new PartlyDone(`ERR only the record's creation is certain (${code}): the next login applies the LIMIT`);
     }
     case 'unfinished':
-      if (cause instanceof LoginFailure) throw new PartlyDone(`ERR only ${written} keys were renamed: use new keys`);
+      if (cause instanceof LoginFailure) throw new PartlyDone(`ERR only ${written} keys were processed: use new keys`);
       return failAfter(written)(cause);
     case 'too-many':
       throw new ReplyError(`ERR the user has over ${cause}: use a longer PREFIX`);
