@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { pipeline } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { createLogins, type LoginsApi } from '../../packages/adapters/express-logins/src/core/index.ts';
 import { useRedisNode } from '../../test-kit/src/redis-node.ts';
@@ -90,36 +92,69 @@ describe('logins without a framework', function () {
     });
   });
 
-  it('replace a connection that has gone silent, and report the logout that it missed', async () => {
-    const pairs: [Socket, Socket][] = [];
+  /** Watches through a relay, which gives `pass` each chunk from the node, with the number of its connection. */
+  async function watchingThrough(pass: (chunk: string, connection: number) => Promise<string> | string) {
+    const sockets: Socket[] = [];
     const relay = createServer((near) => {
-      const far = connect(server.port, server.host);
-      pairs.push([near, far]);
-      near
-        .on('error', () => {})
-        .pipe(far)
-        .pipe(near);
+      const far = connect(server.port, server.host).setEncoding('latin1');
+      const connection = sockets.push(near, far) / 2;
+      pipeline(near, far, map, near, () => {});
+      async function* map(chunks: AsyncIterable<string>) {
+        for await (const chunk of chunks) yield Buffer.from(await pass(chunk, connection), 'latin1');
+      }
     });
     await once(relay.listen(0, '127.0.0.1'), 'listening');
-    const watching = createLogins({
-      url: `redis://127.0.0.1:${(relay.address() as AddressInfo).port}`,
-      prefix: 'shop:',
-      log() {},
+    const warnings: string[] = [];
+    const url = `redis://127.0.0.1:${(relay.address() as AddressInfo).port}`;
+    const watching = createLogins({ url, prefix: 'shop:', log: (text) => warnings.push(text) });
+    return {
+      warnings,
+      /** Calls `end` once a new login is being watched, and resolves when `onEnd` has reported its end. */
+      async reported(end: () => Promise<unknown>) {
+        const ending = (user: string, secret: string) =>
+          new Promise<void>((resolve) => watching.onEnd({ user, secret }, resolve));
+        const ended = ending('ann', await logins.start('ann'));
+        await ending('bob', 'x'.repeat(32));
+        await end();
+        await ended;
+      },
+      async [Symbol.asyncDispose]() {
+        await watching.close();
+        for (const socket of sockets) socket.destroy();
+        relay.close();
+      },
+    };
+  }
+
+  it('replace a connection that has gone silent, and report the logout that it missed', async () => {
+    let [last, silenced] = [0, 0];
+    await using relay = await watchingThrough((chunk, connection) => {
+      last = connection;
+      return connection <= silenced ? '' : chunk;
     });
-    const ending = (user: string, secret: string) =>
-      new Promise<void>((resolve) => watching.onEnd({ user, secret }, resolve));
-    try {
-      const ended = ending('ann', await logins.start('ann'));
-      await ending('bob', 'x'.repeat(32));
-      for (const [near, far] of pairs) far.unpipe(near);
-      await logins.endAll('ann');
-      await ended;
-      assert.ok(pairs.length > 1);
-    } finally {
-      await watching.close();
-      for (const socket of pairs.flat()) socket.destroy();
-      relay.close();
-    }
+    await relay.reported(() => {
+      silenced = last;
+      return logins.endAll('ann');
+    });
+    assert.match(relay.warnings.join(), /no reply within/);
+  });
+
+  it('report a logout although every read takes longer than the first timeout', async () => {
+    await using relay = await watchingThrough((chunk) => (/^:1\r\n/.test(chunk) ? sleep(1_200, chunk) : chunk));
+    await relay.reported(() => logins.endAll('ann'));
+    assert.match(relay.warnings.join(), /no reply within 1 s/);
+  });
+
+  it('report a logout with a node-redis that passes on no invalidations', async () => {
+    // Such a release has not turned tracking on, so it gets -1 for CLIENT GETREDIR, which is the first integer.
+    let isTold = false;
+    await using relay = await watchingThrough((chunk) => {
+      if (isTold || !chunk.startsWith(':0\r\n')) return chunk.replaceAll(/>2\r\n.*?login:\w{32}\r\n/gs, '');
+      isTold = true;
+      return chunk.replace(':0', ':-1');
+    });
+    await relay.reported(() => logins.endAll('ann'));
+    assert.match(relay.warnings.join(), /5\.9/);
   });
 
   it('watch ten thousand logins on one connection, which closes with the last watch', async () => {

@@ -35,6 +35,10 @@ describe('createLogins', () => {
     const logins = createLogins(options);
     await assert.rejects(logins.start('ann', { callers: [] } as never), /no option callers/);
     await assert.rejects(logins.endDevice('ann', 'd', { user: 'ann' } as never), /no option user/);
+    for (const call of [logins.check, logins.end, logins.endOthers])
+      await assert.rejects(call('ann', UNKNOWN, { caller: [] } as never), /no option caller/);
+    await assert.rejects(logins.endAll('ann', { caller: [] } as never), /no option caller/);
+    await assert.rejects(logins.devices('ann', { user: 'ann' } as never), /no option user/);
     await assert.rejects(logins.start('ann', { token: '' }), /token's name/);
     await assert.rejects(logins.start({} as never), /text or an integer/);
   });
@@ -52,6 +56,22 @@ describe('createLogins', () => {
     assert.equal(await logins.check(undefined, UNKNOWN), false);
     assert.throws(() => logins.onEnd([], () => {}), /needs the option url/);
   });
+
+  it('ends no transition record for a secret that anybody can make up', async () => {
+    const keys: string[] = [];
+    const sendCommand = ([, key = '']: string[]) => keys.push(key);
+    await createLogins({ prefix: 'shop:', client: { sendCommand } }).end('ann', UNKNOWN);
+    assert.match(keys.join(), /^shop:login:d\w{31}$/);
+  });
+
+  for (const reply of ['ERR outcome unknown', 'ERR only the first 2 keys were processed: repeat the command']) {
+    it(`repeats endOthers with the same new secret after "${reply}"`, async () => {
+      const sent: string[][] = [];
+      const sendCommand = async (words: string[]) => (sent.push(words) === 1 ? Promise.reject(new Error(reply)) : 0);
+      await createLogins({ prefix: 'shop:', client: { sendCommand } }).endOthers('ann', UNKNOWN);
+      assert.deepEqual(sent, [sent[0], sent[0]]);
+    });
+  }
 
   it("refuses an unknown secret, and another user's", async () => {
     const logins = createLogins(options);

@@ -61,7 +61,7 @@ export interface LoginsApi {
   endDevice(user: UserId, id: string, options?: CallerOptions & EndOptions): Promise<boolean>;
   /**
    * Calls back once, when any of these logins has ended, expired or got a new secret, and never because of an outage. All calls share one
-   * connection, which needs the option `url`, and `redis` 5.9 or later.
+   * connection, which needs the option `url`.
    * @returns a function that stops watching
    */
   onEnd(login: Login | readonly Login[], callback: () => unknown): () => void;
@@ -90,21 +90,28 @@ export function apiOf(records: Records, watcher: EndWatcher, defaults: LoginsApi
       const login = { user, limit, ttlMs: ttl * 1_000, lifetime, agent, address, callers };
       return (await records.create({ ...login, kind: 'browser' })).secret;
     },
-    async check(user, secret, { address } = {}) {
+    async check(user, secret, options = {}) {
+      checkNames(options, ['address']);
       const chain = chainOf({ user, secret });
-      return chain.length > 0 && !(await records.firstEnded(chain, 'use', records.addressToSend(address)));
+      return chain.length > 0 && !(await records.firstEnded(chain, 'use', records.addressToSend(options.address)));
     },
-    async end(user, secret, { reason = 'logout' } = {}) {
-      for (const login of chainOf({ user, secret })) await records.logOut(login, reason);
+    async end(user, secret, options) {
+      const reason = reasonIn(options, 'logout');
+      // Nothing has verified this secret, so the user's transition record stays.
+      for (const login of chainOf({ user, secret })) await records.delete(login, reason);
     },
-    endAll: async (user, { reason = 'application' } = {}) => records.endAll(userIdOf(user), reason),
-    async endOthers(user, secret, { reason = 'other-device' } = {}) {
+    endAll: async (user, options) => records.endAll(userIdOf(user), reasonIn(options, 'application')),
+    async endOthers(user, secret, options) {
+      const reason = reasonIn(options, 'other-device');
       const [login] = chainOf({ user, secret });
       if (login === undefined) throw loginEnded();
       const { renewed, count } = await records.endOthers(login, [], reason);
       return { secret: renewed.secret, count };
     },
-    devices: async (user, options = {}) => records.list(userIdOf(user), callersOf(options)),
+    async devices(user, options = {}) {
+      checkNames(options, ['caller']);
+      return records.list(userIdOf(user), callersOf(options));
+    },
     async endDevice(user, id, options = {}) {
       checkNames(options, ['caller', 'reason']);
       return records.endDevice(userIdOf(user), id, callersOf(options), options.reason ?? 'other-device');
@@ -138,6 +145,11 @@ function chainOf(given: unknown): RecordedLogin[] {
     chain.push({ user: userIdOf(user), secret });
   }
   return chain;
+}
+
+function reasonIn(options: EndOptions | undefined, usual: string): string {
+  checkNames(options ?? {}, ['reason']);
+  return options?.reason ?? usual;
 }
 
 function callersOf({ caller }: CallerOptions): RecordedLogin[] {

@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OwnConnection } from './connection.ts';
-import { explained, misconfigured } from './errors.ts';
+import { explained, misconfigured, unavailable } from './errors.ts';
 import type { LoginsApiOptions } from './options.ts';
 import type { Login, Records } from './records.ts';
 
@@ -12,11 +12,16 @@ type Connection = Pick<OwnConnection, 'isUsable' | 'send' | 'close'>;
 
 /** Also paces the reads of a lagging server, which invalidates each of them at once. */
 const ROUND_MS = 100;
-const ROUNDS_PER_PING = 10;
-const PING_TIMEOUT_MS = 2_000;
+const ROUNDS_PER_PING = 5;
+/** A connection is replaced after this long without a reply. The time then doubles, so that a slow server is still heard. */
+const SILENCE_MS = 1_000;
 /** Outlasts the proxy's timeout. */
-const TIMEOUT_MS = 10_000;
+const SILENCE_MS_MAX = 10_000;
+/** A connection that has lasted this many rounds gets the shortest time again. */
+const HEALTHY_ROUNDS = 600;
 const BATCH = 1_000;
+const POLLING =
+  'Holdfast logins: onEnd reads every watched login twice a second, because the package redis is older than 5.9. Upgrade it to avoid that load.';
 
 export class EndWatcher {
   readonly #records: Records;
@@ -29,6 +34,8 @@ export class EndWatcher {
   #connection: Connection | undefined;
   /** The last failure that was logged since the last successful round. */
   #warning = '';
+  #silenceMs = SILENCE_MS;
+  #hasWarnedOfPolling = false;
 
   constructor(records: Records, { url, log = console.warn }: Pick<LoginsApiOptions, 'url' | 'log'>) {
     this.#records = records;
@@ -77,7 +84,10 @@ export class EndWatcher {
   /** Keeps a connection while anything is watched. */
   async #run(url: string): Promise<void> {
     while (this.#watches.size > 0) {
-      const connection = url === 'memory://' ? this.#standIn() : new OwnConnection(url, this.#invalidate);
+      const connection: Connection =
+        url === 'memory://'
+          ? { isUsable: true, send: (words) => this.#records.send(...words), close() {} }
+          : new OwnConnection(url, this.#invalidate);
       this.#connection = connection;
       await this.#follow(connection).catch((failure) => this.#warn(explained(failure).message));
       connection.close();
@@ -87,42 +97,57 @@ export class EndWatcher {
     this.#connection = undefined;
   }
 
-  /** The reads must use the tracking connection. Only then does a server that may miss a change invalidate them. */
+  /**
+   * The reads must use the tracking connection. Only then does a server that may miss a change invalidate them. Without invalidations,
+   * as with `memory://` and an older node-redis, every key is read again in place of a ping.
+   */
   async #follow(connection: Connection): Promise<void> {
-    const send = (commands: readonly string[][], timeoutMs = TIMEOUT_MS): Promise<unknown[]> => {
-      const timer = setTimeout(() => connection.close(), timeoutMs);
-      return Promise.all(commands.map((words) => connection.send(words))).finally(() => clearTimeout(timer));
-    };
     // node-redis turns tracking on if it reports invalidations, but not in broadcast mode.
-    const [redirect] = await send([
-      ['CLIENT', 'GETREDIR'],
-      ['CLIENT', 'TRACKING', 'OFF'],
-      ['CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', this.#records.prefix],
-    ]);
-    if (redirect === -1) throw misconfigured('the package redis is too old. Install version 5.9 or later.');
+    const [redirect] = await this.#send(connection, [['CLIENT', 'GETREDIR']]);
+    const isTracking = redirect === 0;
+    if (isTracking) {
+      await this.#send(connection, [
+        ['CLIENT', 'TRACKING', 'OFF'],
+        ['CLIENT', 'TRACKING', 'ON', 'BCAST', 'PREFIX', this.#records.prefix],
+      ]);
+    } else if (redirect === -1 && !this.#hasWarnedOfPolling) {
+      this.#hasWarnedOfPolling = true;
+      this.#log(POLLING);
+    }
     this.#invalidate(null);
     for (let round = 1; this.#watches.size > 0 && connection.isUsable; round += 1) {
       const due = [...this.#due].filter((key) => this.#watches.has(key));
       this.#due.clear();
       while (due.length > 0) {
         const keys = due.splice(0, BATCH);
-        const replies = await send(keys.map((key) => ['EXISTS', key]));
+        const replies = await this.#send(
+          connection,
+          keys.map((key) => ['EXISTS', key]),
+        );
         for (const key of keys.filter((_, at) => replies[at] === 0))
           for (const fire of this.#watches.get(key) ?? []) fire();
       }
-      if (round % ROUNDS_PER_PING === 0) await send([['PING']], PING_TIMEOUT_MS);
+      if (round % ROUNDS_PER_PING === 0) {
+        if (isTracking) await this.#send(connection, [['PING']]);
+        else this.#invalidate(null);
+      }
+      if (round % HEALTHY_ROUNDS === 0) this.#silenceMs = SILENCE_MS;
       this.#warning = '';
       await sleep(ROUND_MS);
     }
   }
 
-  /** `memory://` sends no invalidations, so every key is due in every round. */
-  #standIn(): Connection {
-    const send = (words: string[]): Promise<unknown> => {
-      this.#invalidate(null);
-      return this.#records.send(...words);
-    };
-    return { isUsable: true, send, close() {} };
+  /** Fails if the replies stop coming. */
+  #send(connection: Connection, commands: readonly string[][]): Promise<unknown[]> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => {
+        reject(unavailable(`no reply within ${this.#silenceMs / 1_000} s`));
+        this.#silenceMs = Math.min(2 * this.#silenceMs, SILENCE_MS_MAX);
+      }, this.#silenceMs);
+      const replies = commands.map((words) => connection.send(words).finally(() => timer.refresh()));
+      Promise.all(replies).then(resolve, reject);
+      void Promise.allSettled(replies).then(() => clearTimeout(timer));
+    });
   }
 
   #warn(problem: string): void {

@@ -168,10 +168,10 @@ export class Records {
   ): Promise<{ renewed: WithSecret; count: number }> {
     const renewed = { ...login, secret: newSecret(isToken(login)) };
     const rename = ['RENAME', this.keyOf(login), this.keyOf(renewed)];
-    return {
-      renewed,
-      count: await this.#endSeveral(['SESSION.ENDOTHERS', login.user], [...earlier, login], reason, rename),
-    };
+    const send = () => this.#endSeveral(['SESSION.ENDOTHERS', login.user], [...earlier, login], reason, rename);
+    // After these replies, the record may have the new secret, which an error would lose.
+    const mayBeRenamed = ({ message }: Error): boolean => /outcome unknown|repeat the command/.test(message);
+    return { renewed, count: await send().catch((error) => (mayBeRenamed(error) ? send() : Promise.reject(error))) };
   }
 
   endAll(user: string, reason: string): Promise<number> {
