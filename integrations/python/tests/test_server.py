@@ -5,7 +5,7 @@ from unittest.mock import patch
 
 from redis import Redis, exceptions
 
-from holdfast_logins import LoginsError
+from holdfast_logins import Logins, LoginsError
 from holdfast_logins._login import User
 from holdfast_logins._logins import Core
 from holdfast_logins._server import TIMEOUT_S, connect_like
@@ -33,6 +33,18 @@ class ServerTest(TestCase):
 
     def test_a_full_pool_is_only_a_delay(self):
         self.assertEqual(end_all(exceptions.ConnectionError("Too many connections"), 3), 3)
+
+    def test_ending_the_others_is_repeated_if_the_record_may_have_its_new_key(self):
+        for reply in ["outcome unknown", "only the first 2 keys were processed: repeat the command"]:
+            with patch.object(Redis, "execute_command", side_effect=[exceptions.ResponseError(reply), 0]) as send:
+                Logins(URL, prefix="shop:").end_others("42", "x" * 32)
+            self.assertEqual(send.call_args_list, [send.call_args] * 2)
+
+    def test_a_secret_that_anybody_can_make_up_ends_no_transition_record(self):
+        with patch("holdfast_logins._server.ServerRecords._execute", return_value=[0]) as send:
+            Logins(URL, prefix="shop:").end("42", "x" * 32)
+        self.assertIn("shop:login:d", str(send.call_args_list))
+        self.assertNotIn("shop:login:t", str(send.call_args_list))
 
     def test_the_client_of_the_application_gets_the_timeout_of_the_package(self):
         client = Redis.from_url(URL, socket_timeout=None)

@@ -130,8 +130,8 @@ class Logins:
     def end(self, user: str | int | None, secret: str | None, *, reason: str = "logout") -> None:
         """Ends one login or token."""
         if _is_login(user, secret):
-            end = self._core.drop if str(secret).startswith(TOKEN_MARK) else self._core.end
-            end(_claims(user, secret), reason)
+            # Nothing has verified this secret, so the user's transition record stays.
+            self._core.drop(_claims(user, secret), reason)
 
     def end_all(self, user: str | int, *, reason: str = "application") -> int:
         """Ends all the user's logins and tokens, and returns their number."""

@@ -20,6 +20,8 @@ TIMEOUT_S = 10
 POOL_POLL_S = 0.02
 # redis-py raises its ConnectionError for these too, although the network works.
 NO_FREE_CONNECTION = re.compile("too many connections|no connection available|max number of clients", re.IGNORECASE)
+# After these replies, a record may have its new key, whose secret an error would lose.
+MAY_BE_RENAMED = re.compile("outcome unknown|repeat the command")
 
 Words = tuple[str | int, ...]
 
@@ -196,7 +198,13 @@ class ServerRecords:
 
     def end_others(self, user: str, prefix: str, callers: Sequence[Caller], new_key: str, reason: str) -> int:
         words = ("SESSION.ENDOTHERS", user, "PREFIX", prefix, *_caller_words(callers))
-        return int(self._send(*words, "RENAME", callers[-1].key, new_key, "REASON", _word(reason)))
+        command = (*words, "RENAME", callers[-1].key, new_key, "REASON", _word(reason))
+        try:
+            return int(self._send(*command))
+        except ServerError as error:
+            if not MAY_BE_RENAMED.search(str(error)):
+                raise
+        return int(self._send(*command))
 
     def has_marker(self, key: str) -> bool:
         return self.exist([key])
