@@ -1,7 +1,7 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import { encodeBatch, encodeCommandBody, operationCodes, RequestError } from '@holdfast/protocol';
-import { builtInVersions, type MachineVersions, SessionMachine } from '../src/index.ts';
+import { builtInVersions, type MachineVersions, refuseAbove, SessionMachine } from '../src/index.ts';
 import { Driven, each, openMachine, options, store, takeSnapshot } from './harness.ts';
 import { TinyEngine } from './tiny-engine.ts';
 
@@ -32,6 +32,10 @@ function isUpgradeRequired(error: unknown): boolean {
 }
 
 describe('the version of the state machine', () => {
+  it('names the hold as a reason why a command must wait', () => {
+    assert.match(JSON.stringify(refuseAbove(10, 11, () => ['n1'])), /remove --hold-upgrade \(waiting for n1\)/);
+  });
+
   it('is 1 at first, and changes only when every member, learners too, has registered a higher one', async () => {
     const node = await openThree(recent);
     assert.equal(node.machine.version, 1);
