@@ -87,6 +87,15 @@ describe("a node's readiness", () => {
     assert.equal(await readiness.problem(), undefined);
   });
 
+  it('ends a drain in time although the wall clock was set back', async () => {
+    readiness.drain(60_000);
+    clock.wallMs = () => 0;
+    await clock.pass(59_000);
+    assert.match((await readiness.problem()) ?? '', /drained/);
+    await clock.pass(1_000);
+    assert.equal(await readiness.problem(), undefined);
+  });
+
   it('does not fail for a drain if all nodes are drained', async () => {
     readiness.drain(60_000);
     hasOthers = false;

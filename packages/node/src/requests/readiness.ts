@@ -41,7 +41,8 @@ export function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: 
 /** Decides whether this node should get requests. Among other conditions, a test request must succeed within a second. */
 export class Readiness {
   readonly #ports: ReadinessPorts;
-  #drainedUntilMs: number | null = null;
+  /** The end of the drain by both clocks, because the wall clock can be set back, and the other stops during a suspend. */
+  #drainEnd: { readonly wallMs: number; readonly monotonicMs: number } | undefined;
   #graceUntilMs = 0;
   readonly #recent = new Map<Probe, { readonly untilMs: number; readonly problem: Promise<string | undefined> }>();
 
@@ -50,8 +51,10 @@ export class Readiness {
   }
 
   get drainedUntilMs(): number | null {
-    const untilMs = this.#drainedUntilMs;
-    return untilMs !== null && this.#ports.clock.wallMs() < untilMs ? untilMs : null;
+    const [end, { clock }] = [this.#drainEnd, this.#ports];
+    return end !== undefined && clock.wallMs() < end.wallMs && clock.monotonicMs() < end.monotonicMs
+      ? end.wallMs
+      : null;
   }
 
   /** What remains of `DRAIN_GRACE_MS`. Undefined unless `health` is `draining`. */
@@ -61,8 +64,9 @@ export class Readiness {
 
   /** Takes this node out of load balancing before a shutdown. The drain expires after `forMs`; 0 ends it now. */
   drain(forMs: number): void {
-    if (this.drainedUntilMs === null) this.#graceUntilMs = this.#ports.clock.monotonicMs() + DRAIN_GRACE_MS;
-    this.#drainedUntilMs = forMs === 0 ? null : this.#ports.clock.wallMs() + forMs;
+    const { clock } = this.#ports;
+    if (this.drainedUntilMs === null) this.#graceUntilMs = clock.monotonicMs() + DRAIN_GRACE_MS;
+    this.#drainEnd = { wallMs: clock.wallMs() + forMs, monotonicMs: clock.monotonicMs() + forMs };
   }
 
   /** Unlike `problem()`, this sends no test request, so it never waits for an election. It ignores full disks. */
