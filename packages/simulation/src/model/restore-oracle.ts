@@ -230,6 +230,12 @@ export class RestoreOracle {
     if (logins === 'end')
       throw new Violation('ending drops exactly the logins', `${describe(restore)} brings back ${show(id)}`);
     if (logins === 'keep' || includesDeleted) return;
+    // A logout that an earlier restore has hidden is too rare to wait for, so check the rule that prevents it.
+    if ([...this.restores.values()].some(({ outcome }) => outcome !== undefined && outcome.position > backup))
+      throw new Violation(
+        'logins return only by choice',
+        `${describe(restore)} follows a restore, but brings back ${show(id)}`,
+      );
     // A tombstone may end during a restore that began in time.
     const isInTime = !this.#mayBeForgotten(backup, start);
     const logout = this.#acknowledged.find(

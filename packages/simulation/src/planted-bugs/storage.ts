@@ -172,7 +172,7 @@ export const storageBugs: readonly PlantedBug[] = [
       },
     ],
     foundBy: ['logins return only by choice'],
-    options: { workload: 'restores' },
+    options: { workload: 'restores', nodes: 1, proxies: 0, seconds: 10, faults: [], thresholds: [] },
   },
   {
     name: 'merge copies only one step of the existing sessions',
