@@ -55,7 +55,10 @@ export const python = {
 
 export async function pythonDriver(): Promise<Driver | string> {
   const command = ['python', '-B', inClone('e2e/src/logins/programs/drivers/driver.py')];
-  return (await python.install()) ?? spawnDriver(['env', `PATH=${PATH}`, `PYTHONPATH=${folder}/src`, ...command]);
+  return (
+    (await python.install()) ??
+    spawnDriver(['env', `PATH=${PATH}`, `PYTHONPATH=${inClone('integrations/python/src')}`, ...command])
+  );
 }
 
 /** @param file begins in the package's module */

@@ -25,6 +25,8 @@ T = TypeVar("T")
 
 DEFAULT_TTL = timedelta(days=30)
 TOKEN_TTL = timedelta(days=365)
+# The server's limit. A longer user has no login, and may come from a forged token.
+USER_BYTES_MAX = 512
 SECRET = re.compile(rf"({re.escape(TOKEN_MARK)})?[A-Za-z0-9_-]{{22,256}}")
 # No record matches this. A claim without a secret would refer to its user's transition record.
 UNKNOWN = Claim(User("-"), "-")
@@ -45,7 +47,8 @@ Chain = Login | Sequence[Login]
 
 
 def _is_login(user: object, secret: object) -> bool:
-    return user not in (None, "") and isinstance(secret, str) and SECRET.fullmatch(secret) is not None
+    has_user = 0 < len(str("" if user is None else user).encode(errors="replace")) <= USER_BYTES_MAX
+    return has_user and isinstance(secret, str) and SECRET.fullmatch(secret) is not None
 
 
 def _claims(user: str | int | None, secret: str | None) -> Claims:

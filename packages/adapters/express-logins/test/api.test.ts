@@ -51,6 +51,7 @@ describe('createLogins', () => {
       await assert.rejects(logins.endOthers('ann', secret), hasEnded);
       await assert.rejects(logins.start('ann', { caller: { user: 'ann', secret } }), hasEnded);
     }
+    assert.equal(await logins.check('é'.repeat(257), UNKNOWN), false);
     for (const caller of [null, []] as never[])
       await assert.rejects(logins.endDevice('ann', 'd', { caller }), hasEnded);
     assert.equal(await logins.check(undefined, UNKNOWN), false);

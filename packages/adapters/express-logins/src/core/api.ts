@@ -71,6 +71,8 @@ export interface LoginsApi {
 
 const TTL_S = 30 * 86_400;
 const TOKEN_TTL_S = 365 * 86_400;
+/** The server's limit. A longer user has no login, and may come from a forged token, which must not look like an outage. */
+const USER_BYTES_MAX = 512;
 
 export function createLogins(options: LoginsApiOptions): LoginsApi {
   checkApiOptions(options ?? {});
@@ -142,6 +144,7 @@ function chainOf(given: unknown): RecordedLogin[] {
   for (const login of [given].flat()) {
     const { user, secret } = (login ?? {}) as { user?: unknown; secret?: unknown };
     if ((user ?? '') === '' || typeof secret !== 'string' || !/^(k\.)?[\w-]{22,256}$/.test(secret)) return [];
+    if (Buffer.byteLength(userIdOf(user)) > USER_BYTES_MAX) return [];
     chain.push({ user: userIdOf(user), secret });
   }
   return chain;
