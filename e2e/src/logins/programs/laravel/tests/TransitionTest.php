@@ -54,6 +54,7 @@ class TransitionTest extends ShopTestCase
     public function testRefusedFileWritesNothing(): void
     {
         $this->requireServer();
+        User::open(2, 'bob');
         file_put_contents('users.csv', "id\n" . str_repeat("1\n", 150) . "1st\n");
         $this->artisan('holdfast:transition --ids=users.csv')->expectsOutputToContain('line 152')->assertFailed();
         file_put_contents('users.csv', "\"id\",\"name\"\r\n\"2\",\"bob\"\r\n");
