@@ -47,7 +47,8 @@ class LoginsTest(TestCase):
         for secret in [None, "", 7, "x" * 32, f"k.{login.secret}", "\ud800" * 32]:
             self.assertIs(self.logins.check(42, secret), False)
         self.assertEqual(self.exist(Login("bob", login.secret), Login("42", login.secret)), [False, True])
-        self.assertIs(self.logins.check(None, login.secret), False)
+        for user in [None, "é" * 257]:
+            self.assertIs(self.logins.check(user, login.secret), False)
         self.assertNotIn(login.secret, repr(login))
         self.logins.end(42, login.secret)
         self.assertEqual(self.exist(login), [False])
