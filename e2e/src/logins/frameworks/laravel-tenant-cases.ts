@@ -127,5 +127,6 @@ export const laravelTenantCases: Readonly<Record<string, Case>> = {
   'tenants-spatie': { run: (site) => keptApart(site, 'spatie'), isSlow: true },
   'tenants-connections': { run: (site) => keptApart(site, 'connections') },
   'tenants-worker': { run: (site) => keptApart(site, 'spatie', { WORKER: 'url' }), isSlow: true },
-  'tenants-transition': { run: transitionOfAllTenants, isSlow: true },
+  // It gives all accounts so far a transition record.
+  'tenants-transition': { run: transitionOfAllTenants, isSlow: true, isAlone: true },
 };
