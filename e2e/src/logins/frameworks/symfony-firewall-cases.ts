@@ -104,6 +104,20 @@ export async function sameUser(site: Site): Promise<void> {
   assert.equal(await lettersOf(site, ann, `${site.prefix}forum:`), '', 'an ended login left a fresh record');
 }
 
+/** Even if nobody has ever used `main`, a deletion must not take the other firewalls for two applications. */
+export async function withoutMain(site: Site): Promise<void> {
+  const prefix = site.prefix.replace(':', 'c:');
+  await using app = await site.spawn(() => ({ PREFIX: prefix }));
+  await app.listening();
+  const ann = await app.register();
+  const browser = await logInAsAdmin(app, ann);
+  await app.call(browser, 'forum/login', { _username: ann.name, _password: PASSWORD });
+  const usersOf = async () => [await userIn(app, 'admin', browser), await userIn(app, 'forum', browser)];
+  assert.deepEqual(await usersOf(), [ann.name, ann.name]);
+  await site.servers.store.cluster.run('delete', '--user', ann.id);
+  assert.deepEqual(await usersOf(), [null, null], 'the deletion missed a firewall');
+}
+
 export async function endings(site: Site): Promise<void> {
   const [first, second] = await site.pair();
   for (const route of ['logout', 'forget', 'admin/forget']) {

@@ -86,6 +86,10 @@ final class Records
         }
         $state = $login->isImpersonation ? [] : [$isMachine ? 'MACHINE' : 'PENDING'];
         array_push($words, 'AGENT', $details['agent'], ...$this->addressWords($login, $address), ...$state);
+        // The application's marker tells `holdfast delete --user` that its guards belong together, as a place would.
+        if ($this->guard !== '' && $login->place === '') {
+            $this->send('SETNX', "{$this->prefix}transition", date(DATE_ATOM));
+        }
 
         return $this->sendAs($callers, 'SESSION.CREATE', ...$words) === null ? null : $login;
     }

@@ -44,11 +44,12 @@ final class Connections
 
         return new Records(
             $this->to((string) $this->config[$this->isTest ? 'test_url' : 'url']),
-            $context === 'main' ? $prefix : "$prefix$context:",
+            $prefix,
             $this->userLimit === null ? $this->config['limit'] : fn (object $user) => ($this->userLimit)()($user),
             $this->config['lifetime'],
             $this->user === null ? null : fn (object $user) => ($this->user)()($user),
             (bool) $this->config['addresses'],
+            $context === 'main' ? '' : "$context:",
         );
     }
 
