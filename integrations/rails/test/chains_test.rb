@@ -70,8 +70,22 @@ class ChainsTest < ActionDispatch::IntegrationTest
 
   test "a deleted administrator's running request begins no impersonation" do
     log_in :admin
-    assert_equal 401, post('/become', params: { late: 1 })
+    assert_equal 401, post('/become', params: { late: :admin })
     assert_equal ['', '', [nil, nil, nil]], [letters, letters('holdfast-impersonator:admin:1'), users]
+  end
+
+  test "a deleted user's running request does not continue in another scope" do
+    [{}, { end_all: 1 }].each do |more|
+      log_in :user
+      assert_equal 401, post('/become', params: { scope: :seller, late: :user, **more })
+      assert_equal ['', [nil, nil, nil]], [letters, users]
+    end
+  end
+
+  test "a request that has ended its user's logins itself may continue in another scope" do
+    log_in :user
+    post '/become', params: { scope: :seller, end_all: 1 }
+    assert_equal 'd', letters
   end
 
   test "a request that has ended its user's logins may log in another user, and then say that she is authenticated" do

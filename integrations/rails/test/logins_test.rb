@@ -315,11 +315,23 @@ class ServerErrorsTest < ActiveSupport::TestCase
     assert_equal 'This login has ended.', message_for(Redis::CommandError.new('NOLOGIN the login has ended'))
   end
 
-  test 'the times of a session of 100 years are integers' do
+  def words_of_login(scope_part, tenant = nil)
     sent = []
     client = Object.new.tap { |one| one.define_singleton_method(:call) { |*words| sent.concat(words) } }
-    records = Holdfast::Logins::Records.new(Holdfast::Logins::Server.new(-> { client }), 'a:', '', lifetime: 100.years)
-    records.start(Holdfast::Logins::UserId.new('1'), 100.years, Holdfast::Logins::Client.new, limit: 1, machine: false)
+    server = Holdfast::Logins::Server.new(-> { client })
+    records = Holdfast::Logins::Records.new(server, 'a:', scope_part, lifetime: 100.years)
+    user = Holdfast::Logins::UserId.new('1', tenant)
+    records.start(user, 100.years, Holdfast::Logins::Client.new, limit: 1, machine: false)
+    sent
+  end
+
+  test "a login in a further scope first writes the application's marker, unless a tenant's mark joins the scopes" do
+    assert_match(/\ASETNX a:transition \d{4}-\S+Z SESSION.CREATE a:admin-login:d/, words_of_login('admin-').join(' '))
+    assert_equal ['SESSION.CREATE'] * 2, [words_of_login('').first, words_of_login('admin-', 'acme').first]
+  end
+
+  test 'the times of a session of 100 years are integers' do
+    sent = words_of_login('')
     %w[PX LIFETIME].each { |name| assert_match(/\A\d{13}\z/, sent[sent.index(name) + 1].to_s) }
   end
 end

@@ -61,8 +61,8 @@ class PagesController < ApplicationController
     user = User.find(params.fetch(:id, 1))
     current_user.destroy! if params[:guest] == 'before'
     guest = current_user
-    Thread.new { Holdfast::Logins.end_all_devices(1, scope: :admin) }.join if params[:late]
-    Holdfast::Logins.end_all_devices(guest) if params[:merge]
+    Thread.new { Holdfast::Logins.end_all_devices(1, scope: params[:late].to_sym) }.join if params[:late]
+    Holdfast::Logins.end_all_devices(guest) if params[:merge] || params[:end_all]
     sign_in(params.fetch(:scope, :user).to_sym, user)
     holdfast_logins(:user).start(authenticated: true) if params[:merge]
     remember_me(user) if params[:remember]

@@ -34,7 +34,7 @@ module Holdfast
       # Logs a user out everywhere, and returns the number of records that it has ended. Takes the model or its ID.
       def end_all_devices(user, scope: nil, reason: 'application')
         scopes = scopes_of(user, scope)
-        Guards.of(Middleware.env).ended_users << scopes.first.id_of(user).id if Middleware.env
+        Guards.of(Middleware.env).before_end_all(scopes, scopes.first.id_of(user)) if Middleware.env
         count = scopes.sum { |one| one.records.end_all(one.id_of(user), reason) }
         scopes.first.verify_tenant_of_ending(user) if count.zero?
         count

@@ -253,24 +253,22 @@ module Holdfast
         return start_beside(account, id, idle) if earlier.nil? && required.empty?
 
         @newcomer = account
-        @records.impersonate(earlier, required, id, idle, client) do |login|
-          # If the request has ended a user's logins itself, it may yet say that the new login is authenticated.
-          callers(login).reject { |_, user| @guards.ended_users.include?(user) }
-        end
+        @records.impersonate(earlier, required, id, idle, client) { |login| @guards.unended(callers(login)) }
       rescue NotLoggedInError
-        refuse_running(earlier || required.values.first)
+        refuse_running(earlier || @guards.all.filter_map(&:admitted).first)
         raise
       end
 
-      # A stolen cookie of another scope must not lead to a login that may end the owner's devices.
+      # A stolen cookie of another scope must not lead to a login that outlives a deletion, or may end devices.
       def start_beside(account, id, idle)
-        is_known = @guards.like(@scope).any? { |guard| guard.admitted&.user == id }
-        start_device(account, id, idle).then { |started| is_known ? started.unconfirmed : started }
+        callers = @guards.like(@scope).select(&:admitted).flat_map { |guard| guard.callers(guard.admitted) }
+        started = start_device(account, id, idle, @guards.unended(callers))
+        callers.any? ? started.unconfirmed : started
       end
 
-      def start_device(account, id, idle)
+      def start_device(account, id, idle, callers = [])
         @ended = nil
-        @records.start(id, idle, client, limit: @scope.limit_of(account), machine: @is_machine)
+        @records.start(id, idle, client, limit: @scope.limit_of(account), machine: @is_machine, callers:)
       end
 
       def repeat(earlier, id, idle)

@@ -13,8 +13,6 @@ module Holdfast
       attr_reader :verified
       # The names of the scopes whose refused login was idle beyond the framework's timeout.
       attr_reader :timed_out
-      # The IDs of the users whose logins this request has ended itself.
-      attr_reader :ended_users
 
       def self.of(env) = env[ENV_KEY] ||= new(env)
 
@@ -23,7 +21,7 @@ module Holdfast
         @guards = {}
         @verified = Set.new.compare_by_identity
         @timed_out = []
-        @ended_users = []
+        @ended_by_itself = []
       end
 
       # The guard has checked its scope's login.
@@ -40,6 +38,17 @@ module Holdfast
       # The guards of all scopes with this scope's kind of user.
       def like(scope) = Logins.settings.scopes_like(scope).map { |one| self[one.name] }
       def devices(scope, user) = OwnDevices.new(like(scope), user)
+
+      # A request that ends its own login may log in again, unless somebody else had already ended it.
+      def before_end_all(scopes, user)
+        @guards.values_at(*scopes.map(&:name)).compact.select(&:admitted).each do |guard|
+          own = guard.scope.records.callers(guard.admitted).select { |_, id| id == user.id }
+          @ended_by_itself.concat(own) if own.any? && guard.scope.records.check(guard.admitted)
+        end
+      end
+
+      # These callers, except for those that the request has ended itself.
+      def unended(callers) = callers - @ended_by_itself
 
       # The logins of other users in other scopes, by scope. A login without proof is their impersonation.
       def impersonators(guard, user)

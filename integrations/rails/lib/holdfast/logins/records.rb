@@ -30,7 +30,8 @@ module Holdfast
         lasting = login.lasting(ttl_ms(idle))
         checks = keys(login).zip(login.claims, lasting.claims).map do |key, before, after|
           # With a TTL, the check of a new record does not count as the browser's return.
-          ttl = after.ttl_ms if after.ttl_ms > before.ttl_ms || login.new?
+          # A renamed transition record has no TTL in its claim, and keeps its own.
+          ttl = after.ttl_ms if (after.ttl_ms > before.ttl_ms && before.ttl_ms.positive?) || login.new?
           # The last user may be another person at this browser, whose addresses the earlier users must not see.
           [key, after.user.id, ttl, (address.presence if after.secret && after.equal?(lasting.claims.last))]
         end
@@ -46,10 +47,10 @@ module Holdfast
         login.lasting(ttl_ms(idle)).dump == login.dump ? login : check(login, idle) || login
       end
 
-      # Starts a login that depends on no other.
-      def start(user, idle, client, limit:, machine:)
+      # Starts a login that depends on no other. If one of the callers has ended, this raises NotLoggedInError.
+      def start(user, idle, client, limit:, machine:, callers: [])
         login = Login.new([Claim.new(user, new_secret, ttl_ms(idle), Time.now.to_i)], is_new: true)
-        create(login, client, state: machine ? 'machine' : 'pending', limit: (limit unless machine))
+        create(login, client, state: machine ? 'machine' : 'pending', limit: (limit unless machine), callers:)
       end
 
       # Adds an impersonation to the `earlier` login, if any. `required` has the logins of other scopes.
@@ -145,6 +146,8 @@ module Holdfast
         agent = clean(client.agent)
         address = clean(client.address)
         options[:callers] = yield(login) - callers(login).last(1) if block_given?
+        # The application's marker tells `holdfast delete --user` that its scopes belong together, as a tenant would.
+        @store.mark_in_use("#{@prefix}transition") unless @scope_part.empty? || login.user.tenant
         @store.create([NewRecord.new(key: keys(login).last, user: login.user.id, value: value(agent, address), agent:,
                                      address:, ttl_ms: login.claims.last.ttl_ms, lifetime_ms: @lifetime_ms,
                                      limit_prefix: "#{prefix_of(login.user)}d", **options)])

@@ -40,7 +40,8 @@ module Holdfast
 
       def delete(key, reason) = call('SESSION.END', key, *option('REASON', reason)) == 1
       def set?(key) = call('EXISTS', key) == 1
-      def set(key) = call('SET', key, Time.now.utc.strftime('%FT%TZ'))
+      def set(key) = call('SET', key, now)
+      def mark_in_use(key) = call('SETNX', key, now)
       def delete_user(user, prefix, reason) = call('SESSION.DELUSER', user, 'PREFIX', prefix, *option('REASON', reason))
       def devices(user, prefixes, callers) = call('SESSION.DEVICES', user, *scope(prefixes, callers))
 
@@ -67,6 +68,7 @@ module Holdfast
 
       def call(*command) = with_client { |client| client.call(*command) }
 
+      def now = Time.now.utc.strftime('%FT%TZ')
       def option(name, value) = value.to_s.empty? ? [] : [name, value.to_s]
       def repeated(name, values) = values.to_a.flat_map { |value| [name, *value] }
       def scope(prefixes, callers) = repeated('PREFIX', prefixes) + repeated('CALLER', callers)
