@@ -1,11 +1,13 @@
 import { ConfChanger } from './conf-changer.ts';
 import type { CheckedConfig } from './config.ts';
+import { GrantedLeases, HeldLease } from './follower-leases.ts';
 import { Inflights } from './inflights.ts';
 import { Lease, VotePromise } from './lease.ts';
 import { createMessage } from './message.ts';
 import { Progress } from './progress.ts';
 import { RaftLog } from './raft-log.ts';
 import { ReadRequests } from './read-requests.ts';
+import { SlowFollowers } from './slow-followers.ts';
 import { Tracker } from './tracker.ts';
 import {
   type HardState,
@@ -39,6 +41,10 @@ export class Core {
   /** The leader's read lease. `promise` is the follower's side of it: a period in which this node refuses to vote. */
   readonly lease: Lease;
   readonly promise: VotePromise;
+  /** This node's lease as a follower. `grantedLeases` is the leader's side of it. */
+  readonly heldLease = new HeldLease();
+  readonly grantedLeases: GrantedLeases;
+  readonly slowFollowers = new SlowFollowers();
 
   term: Term = 0;
   vote: NodeId = NONE;
@@ -78,6 +84,8 @@ export class Core {
     this.lease = new Lease(config);
     this.promise = new VotePromise(config);
     this.promise.onStart(hardState.term > 0);
+    this.grantedLeases = new GrantedLeases(config);
+    if (hardState.term > 0) this.grantedLeases.onStart();
     this.term = hardState.term;
     this.vote = hardState.vote;
     this.log.commitTo(hardState.commit);
@@ -103,6 +111,14 @@ export class Core {
   /** Whether `checkQuorum` is on and this node has heard from a leader within the election timeout (thesis §4.2.3). */
   get isBoundToLeader(): boolean {
     return this.config.checkQuorum && this.lead !== NONE && this.electionElapsed < this.config.electionTicks;
+  }
+
+  /**
+   * Whether a lease forbids a vote for `candidate`, which may be this node. A leadership transfer overrides only the
+   * promise to the leader, because the leader revokes its own lease first.
+   */
+  isBoundByLease(candidate: NodeId, isTransfer: boolean): boolean {
+    return (!isTransfer && this.promise.isBinding) || this.grantedLeases.refusalMs(candidate) > 0;
   }
 
   /** A leader knows the true commit index only after an entry of its own term is committed (thesis §6.4). */
@@ -155,6 +171,9 @@ export class Core {
     this.uncommittedBytes = 0;
     this.reads.reset();
     this.lease.reset();
+    this.heldLease.drop();
+    this.grantedLeases.forgetRequests();
+    this.slowFollowers.reset();
   }
 
   randomizeElectionTimeout(): void {
@@ -186,6 +205,9 @@ export class Core {
       reads: this.reads.save(),
       lease: this.lease.save(),
       promise: this.promise.save(),
+      heldLease: this.heldLease.save(),
+      grantedLeases: this.grantedLeases.save(),
+      slowFollowers: this.slowFollowers.save(),
     };
   }
 
@@ -210,6 +232,9 @@ export class Core {
     this.reads.load(saved.reads);
     this.lease.load(saved.lease);
     this.promise.load(saved.promise);
+    this.heldLease.load(saved.heldLease);
+    this.grantedLeases.load(saved.grantedLeases);
+    this.slowFollowers.load(saved.slowFollowers);
   }
 }
 

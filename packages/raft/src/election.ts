@@ -13,8 +13,8 @@ const SCAN_BYTES = 1_048_576;
 
 export function startCampaign(core: Core, campaign: Campaign): void {
   if (core.state === 'StateLeader' || !core.isPromotable || hasUnappliedConfChange(core)) return;
-  // A promise not to vote protects the leader's read lease, so it also forbids voting for oneself.
-  if (campaign !== 'transfer' && core.promise.isBinding) return;
+  // A candidate votes for itself.
+  if (core.isBoundByLease(core.id, campaign === 'transfer')) return;
   runCampaign(core, campaign);
 }
 

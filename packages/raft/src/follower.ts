@@ -1,4 +1,5 @@
 /** Message handling for followers and candidates. */
+import { isConfChange } from './conf-change.ts';
 import { ConfChanger } from './conf-changer.ts';
 import type { Core, StepProblem } from './core.ts';
 import { countVote, startCampaign } from './election.ts';
@@ -37,6 +38,9 @@ export function stepFollower(core: Core, message: Message): StepProblem | undefi
     case 'MsgReadIndexResp':
       core.readStates.push({ index: message.index, context: message.context });
       return;
+    case 'MsgLeaseResp':
+      core.heldLease.onGrant(core, message);
+      return;
   }
 }
 
@@ -61,6 +65,7 @@ export function stepCandidate(core: Core, message: Message): StepProblem | undef
 }
 
 function followLeader(core: Core, message: Message): void {
+  core.grantedLeases.clear();
   if (message.type === 'MsgApp') handleAppend(core, message);
   else if (message.type === 'MsgHeartbeat') handleHeartbeat(core, message);
   else if (message.snapshot !== undefined) handleSnapshot(core, message.from, message.snapshot);
@@ -74,6 +79,7 @@ function handleAppend(core: Core, { from, index, logTerm, entries, commit }: Mes
   }
   const lastNew = core.log.maybeAppend({ term: logTerm, index }, entries, commit);
   if (lastNew !== undefined) {
+    if (entries.some(({ type }) => isConfChange(type))) core.heldLease.drop();
     core.send('MsgAppResp', from, { index: lastNew });
     return;
   }

@@ -31,6 +31,9 @@ export function stepLeader(core: Core, message: Message): StepProblem | undefine
     case 'MsgHeartbeatResp':
       onHeartbeatResponse(core, message, progress);
       return;
+    case 'MsgLease':
+      core.grantedLeases.onRequest(core, message);
+      return;
     case 'MsgSnapStatus':
       onSnapshotStatus(message, progress);
       return;
@@ -104,6 +107,8 @@ function onAppendAccepted(core: Core, { from, index }: Message, progress: Progre
     progress.becomeProbe();
     progress.becomeReplicate();
   }
+  core.slowFollowers.onAcknowledged(core);
+  core.grantedLeases.grant(core, from);
   if (maybeCommit(core)) broadcastAppend(core);
   else if (core.id !== from && progress.canBumpCommit(core.log.committed)) sendAppend(core, from);
   if (core.id !== from) {

@@ -27,6 +27,8 @@ function afterChange(core: Core): void {
   if (isCandidate && !core.isPromotable) becomeFollower(core, core.term, NONE);
   if (core.state !== 'StateLeader') return;
   core.lease.expire();
+  core.grantedLeases.clear();
+  core.slowFollowers.reset();
   const own = core.tracker.progress.get(core.id);
   if (own === undefined || own.isLearner) {
     if (core.config.stepDownOnRemoval) becomeFollower(core, core.term, NONE);

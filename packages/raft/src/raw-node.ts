@@ -7,6 +7,7 @@ import { sendTimeoutNow } from './leader.ts';
 import { applyConfChange } from './membership.ts';
 import { createMessage, isLocal, isResponse } from './message.ts';
 import type { Progress } from './progress.ts';
+import { useLease } from './read-index.ts';
 import { becomeFollower } from './roles.ts';
 import { step, tick } from './step.ts';
 import { createAppendWork, createApplyWork } from './storage-work.ts';
@@ -104,11 +105,22 @@ export class RawNode {
     return this.#core.leadTransferee === NONE && this.#core.lease.isHeld;
   }
   /**
-   * How much longer this node refuses to vote or campaign, because a leader may hold a lease. Always 0 if leases are
+   * While this node holds a lease, as the leader or a follower, an index of its log after which no entry is committed
+   * anywhere. A read may be served once that index is applied, or at once if the unapplied entries cannot change its
+   * result. Undefined without a lease.
+   */
+  get leaseReadIndex(): LogIndex | undefined {
+    const core = this.#core;
+    if (this.isLeader) return this.hasLease && core.hasCommittedInTerm ? core.log.committed : undefined;
+    return core.heldLease.isHeld(core) ? core.log.lastIndex() : undefined;
+  }
+  /**
+   * How much longer this node refuses to vote or campaign, because another may hold a lease. Always 0 if leases are
    * timed in ticks.
    */
   get promiseRemainingMs(): number {
-    return this.#core.promise.remainingMs();
+    const core = this.#core;
+    return Math.max(core.promise.remainingMs(), core.grantedLeases.refusalMs(core.id));
   }
   get lastIndex(): LogIndex {
     return this.#core.log.lastIndex();
@@ -163,6 +175,12 @@ export class RawNode {
    */
   readIndex(context: number): void {
     this.#local('MsgReadIndex', { context });
+  }
+
+  /** Call before reading by `leaseReadIndex`. A node requests and renews its lease only while it has reads. */
+  useLease(): void {
+    if (this.isLeader) useLease(this.#core);
+    else this.#core.heldLease.use(this.#core);
   }
 
   /** Transfers leadership to `target` (thesis §3.10). The transfer is aborted after an election timeout. */

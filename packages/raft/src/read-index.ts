@@ -16,13 +16,15 @@ export function requestRead(core: Core, request: ReadRequest): void {
     respondToRead(core, request, core.log.committed);
     return;
   }
+  if (useLease(core)) respondToRead(core, request, core.log.committed);
+  else openRound(core, request);
+}
+
+/** Records a read on the leader, and returns whether its lease covers that read. */
+export function useLease(core: Core): boolean {
   const lease = core.leadTransferee === NONE ? core.lease.use() : 'none';
-  if (lease === 'none') {
-    openRound(core, request);
-    return;
-  }
-  respondToRead(core, request, core.log.committed);
   if (lease === 'expiring') renewLease(core);
+  return lease !== 'none';
 }
 
 /** Extends the lease by starting a heartbeat round without a read, unless a round is already in flight. */

@@ -26,6 +26,7 @@ export function appendEntries(
   }));
   if (!increaseUncommitted(core, payloadsSizeBytes(entries))) return false;
   const index = core.log.append(entries);
+  core.slowFollowers.onAppend(core);
   // The leader writes in parallel with the followers, and counts itself once its write is durable (thesis §10.2.1).
   core.send('MsgAppResp', core.id, { index });
   return true;
@@ -88,9 +89,13 @@ export function broadcastAppend(core: Core): void {
   for (const id of core.tracker.progress.keys()) if (id !== core.id) sendAppend(core, id);
 }
 
-/** Commits the highest index that a quorum has, if its entry is of this term (thesis §3.6.2). True if it advanced. */
+/**
+ * Commits the highest index that a quorum and every holder of a lease have, if its entry is of this term (thesis
+ * §3.6.2). True if it advanced.
+ */
 export function maybeCommit(core: Core): boolean {
-  if (!core.log.maybeCommit(core.tracker.committedIndex(), core.term)) return false;
+  const index = Math.min(core.tracker.committedIndex(), core.grantedLeases.commitLimit(core));
+  if (!core.log.maybeCommit(index, core.term)) return false;
   releasePostponedReads(core);
   return true;
 }

@@ -5,6 +5,7 @@ import { stepCandidate, stepFollower } from './follower.ts';
 import { stepLeader } from './leader.ts';
 import { CAMPAIGN_BY_TRANSFER, createMessage } from './message.ts';
 import { renewLease } from './read-index.ts';
+import { broadcastAppend, maybeCommit } from './replication.ts';
 import { becomeFollower } from './roles.ts';
 import { onAppendDone, onApplyDone, onSnapshotDone } from './storage-work.ts';
 import { type Message, NONE } from './types.ts';
@@ -46,9 +47,11 @@ export function step(core: Core, message: Message): StepProblem | undefined {
 export function tick(core: Core): void {
   core.electionElapsed += 1;
   core.promise.tick();
+  core.heldLease.tick(core);
+  const isDue = core.electionElapsed >= core.randomizedElectionTicks;
   if (core.state === 'StateLeader') {
     tickLeader(core);
-  } else if (core.isPromotable && core.electionElapsed >= core.randomizedElectionTicks && !core.promise.isBinding) {
+  } else if (isDue && core.isPromotable && !core.isBoundByLease(core.id, false)) {
     step(core, createMessage('MsgHup', core.id, { from: core.id }));
     core.electionElapsed = 0;
   }
@@ -57,6 +60,8 @@ export function tick(core: Core): void {
 function tickLeader(core: Core): void {
   core.heartbeatElapsed += 1;
   core.lease.tick();
+  // A follower's lease may have ended, and no longer hold back the commit index.
+  if (core.grantedLeases.hasHolders && maybeCommit(core)) broadcastAppend(core);
   if (core.electionElapsed >= core.config.electionTicks) {
     core.electionElapsed = 0;
     if (core.config.checkQuorum) stepLeader(core, createMessage('MsgCheckQuorum', core.id, { from: core.id }));
@@ -72,14 +77,13 @@ function tickLeader(core: Core): void {
 }
 
 /**
- * Whether a vote request must be ignored to protect a leader's lease.
+ * Whether a vote request must be ignored to protect a lease.
  * Even a request for this node's current term is ignored. A delayed message may have moved this node to a newer term,
  * while the leader of the older term still holds its lease.
- * Leadership transfers are exempt, because the leader revokes its lease first.
  */
-function breaksPromise(core: Core, { type, term, context }: Message): boolean {
+function breaksPromise(core: Core, { type, term, from, context }: Message): boolean {
   const isVoteRequest = (type === 'MsgVote' || type === 'MsgPreVote') && term >= core.term;
-  return isVoteRequest && context !== CAMPAIGN_BY_TRANSFER && core.promise.isBinding;
+  return isVoteRequest && core.isBoundByLease(from, context === CAMPAIGN_BY_TRANSFER);
 }
 
 /** Handles a message with a higher term. Returns false if it must be ignored. */

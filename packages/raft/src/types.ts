@@ -68,6 +68,8 @@ export type MessageType =
   | 'MsgReadIndexResp'
   | 'MsgTransferLeader'
   | 'MsgTimeoutNow'
+  | 'MsgLease'
+  | 'MsgLeaseResp'
   // inside one node
   | 'MsgHup'
   | 'MsgBeat'
@@ -96,7 +98,7 @@ export interface Message {
   readonly logTerm: Term;
   /**
    * A log index. In MsgHeartbeat, it is instead how many milliseconds the follower must refuse to vote, to protect the
-   * leader's lease.
+   * leader's lease. In MsgLease and its response, it is when the follower sent the request.
    */
   readonly index: LogIndex;
   readonly entries: readonly Entry[];
@@ -111,7 +113,7 @@ export interface Message {
   readonly reject: boolean;
   readonly rejectHint: LogIndex;
   /**
-   * The request ID in ReadIndex messages, or the ReadIndex round's ID in heartbeats and their responses. In a vote
+   * The request ID in ReadIndex and lease messages, or the ReadIndex round's ID in heartbeats and their responses. In a vote
    * request, `CAMPAIGN_BY_TRANSFER` marks a leadership transfer. Otherwise 0.
    */
   readonly context: number;
