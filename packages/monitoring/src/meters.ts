@@ -26,6 +26,10 @@ export class Meters {
   readonly eventLoop: EventLoopMeter;
   /** Expired sessions removed by log entries that this node proposed. */
   expiredSessions = 0;
+  /** The linearizable reads of keys that this node served alone, under a lease. */
+  leaseReads = 0;
+  /** Those for which it asked the leader or, as the leader, a quorum. */
+  confirmedReads = 0;
   /** How often this node went from following to campaigning. */
   elections = 0;
   /** How often this node learned of a leader, itself included: after a start, an election, or a lost connection. */

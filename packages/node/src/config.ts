@@ -117,8 +117,8 @@ export interface NodeConfig {
    */
   readonly tickMs?: number | undefined;
   /**
-   * Lets the leader serve reads under a lease, without a quorum round trip. Relies on bounded clock drift. Set it on all
-   * nodes, since it applies only while this node leads. Default false.
+   * Lets this node serve reads under a lease, without asking another: as one of three voters, or else as the leader.
+   * Relies on bounded clock drift. Set it on all nodes, since only a leader that has it grants leases. Default false.
    */
   readonly leaseReads?: boolean | undefined;
   /**

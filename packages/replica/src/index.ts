@@ -1,6 +1,6 @@
 /** One copy of the replicated state: the loop around Raft, writes, reads and storage, without a network of its own. */
 
-export { electionTimeoutMs } from './driver/raft-config.ts';
+export { electionTimeoutMs, FOLLOWER_LEASE_MS } from './driver/raft-config.ts';
 export type { Environment } from './environment.ts';
 export { CopiedDirectoryError, CopyGuard } from './members/copy-guard.ts';
 export type { TransferOutcome } from './members/leadership-transfers.ts';

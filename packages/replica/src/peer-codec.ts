@@ -98,6 +98,8 @@ const messageCodes: Partial<Record<MessageType, number>> = {
   MsgReadIndexResp: 12,
   MsgTransferLeader: 13,
   MsgTimeoutNow: 14,
+  MsgLease: 15,
+  MsgLeaseResp: 16,
 };
 const messageTypes: (MessageType | undefined)[] = [];
 for (const [type, code] of Object.entries(messageCodes)) messageTypes[code] = type as MessageType;

@@ -5,13 +5,12 @@ import { PendingWrites } from '../src/writes/pending-writes.ts';
 
 /** Whether the leader may execute Redis commands while this command is in its log, and not yet applied. */
 function mayExecuteBehind(command: Command): boolean {
-  const raft = { term: 1, lastIndex: 1 };
-  const pending = new PendingWrites(raft);
   const header = { originNode: 1, originIncarnation: 1, batchNumber: 1, timeMs: 1 };
   const body = encodeCommandBody(command);
   const commands = [{ identity: undefined, operationCode: operationCodes[command.type], body }];
-  pending.add(encodeBatch(header, commands, MACHINE_VERSION_MAX));
-  return pending.update(0);
+  const data = encodeBatch(header, commands, MACHINE_VERSION_MAX);
+  const entry = { term: 1, index: 1, type: 'EntryNormal', data } as const;
+  return new PendingWrites({ term: 1, lastIndex: 1, entriesFrom: () => [entry] }).update(0);
 }
 
 describe("the leader's pending writes", () => {

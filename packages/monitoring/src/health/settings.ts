@@ -44,11 +44,11 @@ function riskySettings({ nodes }: JudgedCluster): TitledFinding[] {
 
   const [leased, unleased] = [where('leaseReads', true), where('leaseReads', false)];
   if (leased && unleased) {
-    const text = `Lease reads are enabled on ${leased} but not on ${unleased}, so read latency depends on which node leads. Use the same setting on all nodes.`;
+    const text = `Lease reads are enabled on ${leased} but not on ${unleased}, so read latency depends on the node, and on which node leads. Use the same setting on all nodes.`;
     found.push(warning('settings-differ', 'node settings are inconsistent', text));
   } else if (leased) {
     const text =
-      "Lease reads can return stale data if the leader's clock stops. Disable them if virtual machines may be paused or migrated.";
+      "Lease reads can return stale data if a node's clock stops. Disable them if virtual machines may be paused or migrated.";
     found.push(notice('lease-reads', text));
   }
   const timeouts = [...new Set(nodes.flatMap(({ info }) => info?.electionTimeoutMs ?? []))];

@@ -399,7 +399,13 @@ export class Driver {
 }
 
 function isSentByLeader({ type }: Message): boolean {
-  return type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgReadIndexResp' || type === 'MsgSnap';
+  return (
+    type === 'MsgApp' ||
+    type === 'MsgHeartbeat' ||
+    type === 'MsgSnap' ||
+    type === 'MsgReadIndexResp' ||
+    type === 'MsgLeaseResp'
+  );
 }
 
 function isPreVote({ type }: Message): boolean {

@@ -51,6 +51,8 @@ export class MachineView implements QueryView {
   isCounted = false;
   /** If set, called instead of counting a session's first read. */
   onFirstRead: ((record: SessionRecord) => void) | undefined;
+  /** Set if the result may be discarded. It receives the IDs that the query looks up, and the read counts to raise. */
+  tentative: { readonly ids: string[]; readonly counts: (() => void)[] } | undefined;
   /** If set, `readValue` may throw `ValueTooLargeNow`. */
   pacer: ReadPacer | undefined;
   readonly #machine: SessionMachine;
@@ -142,7 +144,10 @@ export class MachineView implements QueryView {
     if (isFirstRead && this.onFirstRead !== undefined) this.onFirstRead(record);
     else if (this.leader?.whenKept !== undefined)
       this.leader.whenKept(this.#accesses.deferredCount(record, this.nowMs));
-    else if (isFirstRead || !this.isCounted) this.#accesses.count(record, this.nowMs);
+    else if (isFirstRead || !this.isCounted) {
+      if (this.tentative === undefined) this.#accesses.count(record, this.nowMs);
+      else this.tentative.counts.push(this.#accesses.deferredCount(record, this.nowMs));
+    }
     this.readBytes += record.sizeBytes;
   }
 
@@ -166,6 +171,7 @@ export class MachineView implements QueryView {
   }
 
   #get(id: string): SessionRecord | undefined {
+    this.tentative?.ids.push(id);
     try {
       return (this.#overlay ?? this.#machine).get(id);
     } catch (error) {

@@ -28,7 +28,7 @@ import { memberPage } from './member-page.ts';
 import type { PageQueue } from './page-queue.ts';
 import { asFailure, asReadFailure, COMMAND_TIMEOUT_MS, isEngineFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
-import type { WaitingRead } from './read-rounds.ts';
+import { isSessionQuery, type SessionQuery, type WaitingRead } from './read-rounds.ts';
 import type { ViewReads, ViewWaits } from './view-reads.ts';
 import type { Watches } from './watches.ts';
 
@@ -299,12 +299,7 @@ export class Queries {
   }
 }
 
-type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' | 'read-members' }>;
 type OtherQuery = Exclude<StateQuery, SessionQuery | RequestOf<'watch'>>;
-
-function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
-  return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due' || query.type === 'read-members';
-}
 
 function countsAccess(query: SessionQuery): boolean {
   return (query.type === 'get' || query.type === 'read-members') && query.noTouch !== true;

@@ -32,7 +32,19 @@ export function isInteractiveRound(context: number): boolean {
   return context < BACKGROUND;
 }
 
-function readsSession({ query }: WaitingRead): boolean {
+export type SessionQuery = Extract<StateQuery, { type: 'get' | 'meta' | 'touch-due' | 'read-members' }>;
+
+export function isSessionQuery(query: WaitingRead['query']): query is SessionQuery {
+  return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due' || query.type === 'read-members';
+}
+
+/** The sessions that a query reads, if they are known before it runs. */
+export function sessionIdsOf(query: WaitingRead['query']): readonly string[] | undefined {
+  if (isSessionQuery(query)) return [query.id];
+  return query.type === 'view' ? query.ids : undefined;
+}
+
+export function readsSession({ query }: WaitingRead): boolean {
   if (query.type === 'view') return query.ids !== undefined || query.isInteractive === true;
   return query.type === 'get' || query.type === 'meta' || query.type === 'touch-due';
 }
@@ -47,6 +59,8 @@ export interface WaitingRead {
   readonly isCounted?: boolean;
   /** How often it has waited for the removal of expired sessions. */
   readonly removals?: number;
+  /** Set if a lease covered the read in this term, except for the keys of unapplied entries, which it must be checked for. */
+  readonly leaseTerm?: number | undefined;
 }
 
 interface Round {

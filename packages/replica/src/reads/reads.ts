@@ -4,15 +4,17 @@ import type { Maintenance } from '../maintenance/maintenance.ts';
 import type { ReplicaParts } from '../replica-parts.ts';
 import type { ReplicatedState } from '../state/replicated-state.ts';
 import type { Writes } from '../writes/writes.ts';
+import { LeaseReads } from './lease-reads.ts';
 import { PageQueue } from './page-queue.ts';
 import { Queries } from './queries.ts';
 import { ReadPacer } from './read-pacer.ts';
-import { ReadRounds } from './read-rounds.ts';
+import { ReadRounds, type ReadRoundsPorts } from './read-rounds.ts';
 import { ViewReads } from './view-reads.ts';
 import { Watches } from './watches.ts';
 
-/** Wires up the read path. Reads wait for a ReadIndex round, or are served directly from the local state. */
+/** Wires up the read path. A linearizable read needs a lease or a ReadIndex round, and any other only the local state. */
 export class Reads {
+  readonly leases: LeaseReads;
   readonly rounds: ReadRounds;
   readonly queries: Queries;
   readonly watches: Watches;
@@ -20,26 +22,40 @@ export class Reads {
 
   /** @param firstContext the base of the ReadIndex context IDs, which must differ from those of earlier starts */
   constructor(
-    { environment, stored, peers }: ReplicaParts,
-    { raft, driver, clusterClock, machine }: Core,
+    { environment, stored, peers, settings }: ReplicaParts,
+    core: Core,
     state: ReplicatedState,
-    { commands }: Writes,
+    { commands, sequencer }: Writes,
     { accesses, sweeper }: Maintenance,
     firstContext: number,
   ) {
-    const { clock } = environment;
-    this.rounds = new ReadRounds(
+    const { clock, meters } = environment;
+    const { raft, driver, clusterClock, machine } = core;
+    const serving: Pick<ReadRoundsPorts, 'appliedIndex' | 'serve' | 'prepare'> = {
+      // Serve no reads while a snapshot is replacing the state.
+      appliedIndex: () => (state.snapshotReceiver.replacing === undefined ? machine().appliedIndex : -1),
+      serve: (read, timeMs) => this.queries.serve(read, timeMs),
+      prepare: (reads) => this.queries.prepare(reads),
+    };
+    const rounds = new ReadRounds(
       {
+        ...serving,
         nowMs: () => clock.monotonicMs(),
         readIndex: (context) => driver.readIndex(context),
-        // Serve no reads while a snapshot is replacing the state.
-        appliedIndex: () => (state.snapshotReceiver.replacing === undefined ? machine().appliedIndex : -1),
-        serve: (read, timeMs) => this.queries.serve(read, timeMs),
-        prepare: (reads) => this.queries.prepare(reads),
         wake: () => driver.wake(),
       },
       firstContext,
     );
+    const leases = new LeaseReads({
+      ...core,
+      ...serving,
+      isEnabled: settings.leaseReads === true,
+      rounds,
+      sequencer,
+      meters,
+    });
+    this.rounds = rounds;
+    this.leases = leases;
     this.watches = new Watches({ ...environment, machine, logTimeMs: () => clusterClock.nowMs() });
     const notReady = () => state.notReady;
     const pacer = new ReadPacer(clock, notReady);
@@ -54,7 +70,7 @@ export class Reads {
       sweeper,
       commands,
       accesses,
-      views: new ViewReads({ clock, machine, accesses, pacer, notReady, announceStall }),
+      views: new ViewReads({ clock, machine, accesses, pacer, leases, notReady, announceStall }),
       pacer,
       pages: { scans: new PageQueue(clock, notReady), users: new PageQueue(clock, notReady) },
       notReady,

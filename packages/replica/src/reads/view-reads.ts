@@ -3,6 +3,7 @@ import type { SessionMachine } from '@holdfast/sessions';
 import type { ReadCounter } from '../maintenance/read-counter.ts';
 import type { Clock, Timer } from '../time/clock.ts';
 import type { FoundExpired } from './expiry-waits.ts';
+import type { LeaseReads } from './lease-reads.ts';
 import { MachineView, ValueTooLargeNow } from './machine-view.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
@@ -18,6 +19,7 @@ interface ViewReadsPorts {
   readonly machine: () => SessionMachine;
   readonly accesses: ReadCounter;
   readonly pacer: ReadPacer;
+  readonly leases: Pick<LeaseReads, 'isCurrent' | 'count' | 'askLeader'>;
   readonly notReady: () => Failure | undefined;
   /** Warns clients and followers that this node is about to block. Resolves after the notices have been sent. */
   readonly announceStall: (durationMs: number) => Promise<void>;
@@ -84,6 +86,7 @@ export class ViewReads {
     view.isCounted = read.isCounted === true;
     view.pacer = pacer;
     view.isStallAnnounced = isStallAnnounced;
+    if (read.leaseTerm !== undefined) view.tentative = { ids: [], counts: [] };
     let failure = notReady();
     let response = {};
     try {
@@ -101,10 +104,25 @@ export class ViewReads {
     }
     pacer.spend(view.readBytes);
     if (query.history !== undefined) query.history.readBytes = view.readBytes;
-    if (failure !== undefined) read.target.fail(read.number, failure);
+    if (!this.#keep(read, view)) this.#ports.leases.askLeader(read);
+    else if (failure !== undefined) read.target.fail(read.number, failure);
     else if (view.hasFirstRead && !view.isCounted && waits.forCounts !== undefined) waits.forCounts(read, nowMs);
     else if (view.expired === undefined || !waits.forExpiry?.(read, { ...view.expired, nowMs: view.nowMs }))
       read.target.reply(read.number, 'get', response);
+  }
+
+  /**
+   * Whether the result of a query stands. Under a lease, it must have read only current keys, which may be others than
+   * its commands name, as with `SORT_RO`. A query that reads no key is a barrier, after which its caller reads any.
+   */
+  #keep({ leaseTerm = 0, isCounted }: WaitingRead, { tentative }: MachineView): boolean {
+    if (tentative === undefined) return true;
+    const { leases } = this.#ports;
+    if (tentative.ids.length === 0) return false;
+    if (!tentative.ids.every((id) => leases.isCurrent(id, leaseTerm))) return false;
+    for (const count of tentative.counts) count();
+    if (isCounted !== true) leases.count();
+    return true;
   }
 
   /** Runs long reads one at a time, each after its own warning to clients and followers that this node will block. */

@@ -5,9 +5,9 @@ const STEP_MS_MIN = 2;
 
 /**
  * The clock for read leases. The monotonic clock may count a short host suspension late or never, and the wall clock
- * can be set. Where the two disagree about an interval, a leader counts the longer one and a follower the shorter one.
- * A clock error is therefore safe: it can only end the leader's lease early, or make a follower refuse votes for
- * longer.
+ * can be set. Where the two disagree about an interval, the holder of a lease counts the longer one (`leaderNowMs`), and
+ * the node that granted it the shorter one (`followerNowMs`). A clock error is therefore safe: it can only end a lease
+ * early for its holder, or bind the other node for longer.
  */
 export class LeaseClock {
   readonly #clock: Omit<Clock, 'after'>;

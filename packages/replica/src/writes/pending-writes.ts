@@ -1,6 +1,6 @@
 import { Threshold, TransientMap } from '@holdfast/base';
 import { changedIdsOf, decodeBatch, decodeCommandBody, HASHED_LENGTH_MAX, isRequestError } from '@holdfast/protocol';
-import type { LogIndex, RawNode } from '@holdfast/raft';
+import type { Entry, LogIndex, RawNode } from '@holdfast/raft';
 
 /**
  * An entry above this size is not decoded to find its keys, so `execute` requests wait until it is applied. That bounds
@@ -10,40 +10,29 @@ const trackedEntryBytes = new Threshold('replica.trackedEntryBytes', 262_144, [2
 
 interface PendingEntry {
   readonly index: LogIndex;
-  readonly payload: Uint8Array;
-  /** Empty until the entry is decoded. */
-  readonly keys: string[];
+  readonly keys: readonly string[];
 }
 
 /**
- * The keys that the leader's unapplied entries may change. An entry whose keys are unknown is a barrier: no `execute`
- * request runs until it is applied. Entries not passed to `add`, such as membership changes and those of earlier terms,
- * are barriers.
+ * The keys that this node's unapplied entries may change. The leader's `execute` requests and lease reads need not wait
+ * for those entries, unless they read such a key. An entry whose keys are unknown is a barrier, which all must wait for.
+ * Membership changes and the entries of earlier terms, which may yet be replaced, are barriers.
  *
- * Entries are decoded only when a request is about to be executed, so other traffic does not pay for it.
+ * Entries are decoded only when such a request or read is about to run, so other traffic does not pay for it.
  */
 export class PendingWrites {
   /** The highest timestamp of the decoded entries. */
   timeMs = 0;
-  readonly #raft: Pick<RawNode, 'term' | 'lastIndex'>;
+  readonly #raft: Pick<RawNode, 'term' | 'lastIndex' | 'entriesFrom'>;
   #entries: PendingEntry[] = [];
   readonly #lastIndexByKey = new TransientMap<string, LogIndex>();
   #term = 0;
-  /** Every entry up to this index is applied, is in `#entries`, or is at or before `#barrierIndex`. */
-  #knownIndex = 0;
+  /** Every entry up to this index is applied, is in `#entries`, or is at `#barrierIndex`. */
   #decodedIndex = 0;
   #barrierIndex = 0;
 
-  constructor(raft: Pick<RawNode, 'term' | 'lastIndex'>) {
+  constructor(raft: Pick<RawNode, 'term' | 'lastIndex' | 'entriesFrom'>) {
     this.#raft = raft;
-  }
-
-  /** Call right after this leader has appended the batch. */
-  add(payload: Uint8Array): void {
-    const index = this.#raft.lastIndex;
-    this.#skipTo(index - 1);
-    this.#entries.push({ index, payload, keys: [] });
-    this.#knownIndex = index;
   }
 
   release(appliedIndex: LogIndex): void {
@@ -53,26 +42,16 @@ export class PendingWrites {
     }
   }
 
-  clear(): void {
-    if (this.#term === 0) return;
-    this.#entries = [];
-    this.#lastIndexByKey.clear();
-    this.#term = 0;
-    this.#knownIndex = 0;
-    this.#decodedIndex = 0;
-    this.#barrierIndex = 0;
-    this.timeMs = 0;
-  }
-
   /** Decodes the new entries. Returns false if an unapplied entry has unknown keys, so `lastIndexOf` is incomplete. */
   update(appliedIndex: LogIndex): boolean {
-    this.#skipTo(this.#raft.lastIndex);
+    const raft = this.#raft;
+    if (this.#term !== raft.term) this.#beginTerm();
     this.release(appliedIndex);
-    for (const entry of this.#entries) {
-      if (this.#barrierIndex > appliedIndex) break;
-      if (entry.index <= this.#decodedIndex) continue;
-      this.#decodedIndex = entry.index;
-      if (!this.#decode(entry)) this.#barrierIndex = entry.index;
+    this.#decodedIndex = Math.max(this.#decodedIndex, appliedIndex);
+    while (this.#barrierIndex <= appliedIndex && this.#decodedIndex < raft.lastIndex) {
+      this.#decodedIndex += 1;
+      const entry = raft.entriesFrom(this.#decodedIndex, 0)?.[0];
+      if (entry === undefined || !this.#add(entry)) this.#barrierIndex = this.#decodedIndex;
     }
     return this.#barrierIndex <= appliedIndex;
   }
@@ -82,17 +61,23 @@ export class PendingWrites {
     return this.#lastIndexByKey.get(keyOf(id)) ?? 0;
   }
 
-  #skipTo(index: LogIndex): void {
-    if (this.#term !== this.#raft.term) this.clear();
+  #beginTerm(): void {
+    this.#entries = [];
+    this.#lastIndexByKey.clear();
     this.#term = this.#raft.term;
-    if (index > this.#knownIndex) this.#barrierIndex = index;
-    this.#knownIndex = index;
+    this.#decodedIndex = 0;
+    this.#barrierIndex = 0;
+    this.timeMs = 0;
   }
 
-  #decode({ index, payload, keys }: PendingEntry): boolean {
-    if (trackedEntryBytes.isExceededBy(payload.length)) return false;
+  /** Returns false if the entry's keys are unknown. */
+  #add({ term, index, type, data }: Entry): boolean {
+    if (term !== this.#term || type !== 'EntryNormal' || data.length === 0) return false;
+    if (trackedEntryBytes.isExceededBy(data.length)) return false;
+    const keys: string[] = [];
+    this.#entries.push({ index, keys });
     try {
-      const { header, commands } = decodeBatch(payload);
+      const { header, commands } = decodeBatch(data);
       this.timeMs = Math.max(this.timeMs, header.timeMs);
       for (const { operationCode, body } of commands) {
         const ids = changedIdsOf(decodeCommandBody(operationCode, body));

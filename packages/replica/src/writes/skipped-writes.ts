@@ -21,7 +21,7 @@ import {
 import { isLive, type SessionRecord } from '@holdfast/sessions';
 import type { Core } from '../core.ts';
 import type { ReadCounter } from '../maintenance/read-counter.ts';
-import type { ReadRounds } from '../reads/read-rounds.ts';
+import type { LeaseReads } from '../reads/lease-reads.ts';
 import type { Clock } from '../time/clock.ts';
 import type { Writes } from './writes.ts';
 
@@ -37,7 +37,7 @@ const SEARCHED_KEY_BYTES = 32;
 interface SkippedWritesPorts extends Core {
   readonly clock: Clock;
   readonly writes: Writes;
-  readonly reads: ReadRounds;
+  readonly reads: LeaseReads;
   readonly accesses: ReadCounter;
 }
 
