@@ -28,10 +28,7 @@ export interface ClientOptions {
   readonly clusterId?: string | undefined;
   /** Maximum number of requests in flight per node; further requests are queued. Default 1,024. */
   readonly inFlightMax?: number | undefined;
-  /**
-   * When connected to a follower, send writes directly to the leader over a second connection, and also reads of
-   * sessions if the cluster uses lease reads. Default true.
-   */
+  /** When connected to a follower, send writes directly to the leader over a second connection. Default true. */
   readonly leaderWrites?: boolean | undefined;
   /**
    * Let the process exit without `close` while no request is pending and no watch is being read. Has no effect with

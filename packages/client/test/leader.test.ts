@@ -52,21 +52,6 @@ describe('writes to the leader', () => {
     assert.equal(new Set(ids).size, 1);
   });
 
-  it('are joined by linearizable reads of sessions if the cluster uses lease reads', async () => {
-    follower.extensions = { leaseReads: true };
-    while (leader.got.length === 0) await Promise.all([client.get('a'), clock.pass(10)]);
-    const before = [follower.got.length, leader.got.length];
-    await Promise.all([client.get('a'), client.get('b', { stale: true })]);
-    assert.deepEqual(follower.got.slice(before[0])[0]?.request, { type: 'get', id: 'b', stale: true });
-    assert.deepEqual(leader.got.slice(before[1])[0]?.request, { type: 'get', id: 'a', stale: false });
-    leader.decide = () => 'silence';
-    const read = client.get('c');
-    await leader.received((before[1] ?? 0) + 2);
-    leader.breakAll();
-    await read;
-    assert.deepEqual(follower.got.at(-1)?.request, { type: 'get', id: 'c', stale: false });
-  });
-
   it('need one connection when the node is the leader', async () => {
     follower.leader = follower.address;
     for (let i = 0; i < 5; i += 1) await client.store('a', i);

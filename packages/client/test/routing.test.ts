@@ -26,25 +26,16 @@ describe("a client's dispatcher", () => {
     return submit.calls[0]?.this as Dispatcher;
   }
 
-  for (const [leaseReads, reader] of [
-    [false, 'a'],
-    [true, 'b'],
-  ] as const) {
-    it(`sends writes to a new leader b, and reads to ${reader} ${leaseReads ? 'with' : 'without'} leases`, async () => {
-      test.a.extensions = { leaseReads };
-      const dispatcher = await connect();
-      for (const node of [test.b, test.a]) node.sendLeader('b:1');
-      for (const id of ['x', 'y', 'z']) await test.outcome(write(id));
-      await test.outcome(test.client.get('k'));
-      assert.deepEqual(
-        [...test.trace.slice(-2), dispatcher.readConnection?.address],
-        ['b 1:4', `${reader} 1:0`, `${reader}:1`],
-      );
-      test.script.push('silence', 'silence');
-      await test.outcome(Promise.all([write(), test.client.get('x', { stale: true })]), 200);
-      assert.ok(test.a.probes > 0 && test.b.probes > 0, 'both silent nodes are probed');
-    });
-  }
+  it('sends writes to a new leader b, and reads to a', async () => {
+    await connect();
+    for (const node of [test.b, test.a]) node.sendLeader('b:1');
+    for (const id of ['x', 'y', 'z']) await test.outcome(write(id));
+    await test.outcome(test.client.get('k'));
+    assert.deepEqual(test.trace.slice(-2), ['b 1:4', 'a 1:0']);
+    test.script.push('silence', 'silence');
+    await test.outcome(Promise.all([write(), test.client.get('x', { stale: true })]), 200);
+    assert.ok(test.a.probes > 0 && test.b.probes > 0, 'both silent nodes are probed');
+  });
 
   it('does not dial the leader without leaderWrites', async () => {
     test = new VirtualClient({ leaderWrites: false });

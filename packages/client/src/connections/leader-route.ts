@@ -9,8 +9,7 @@ const REQUESTS_BEFORE = 1;
 
 /**
  * A second connection that takes writes directly to the leader, so that the node on the client's main connection need
- * not forward them. With lease reads, reads of sessions use it too. It is only an optimization: without it, the main
- * connection takes every request.
+ * not forward them. It is only an optimization: without it, the main connection takes every request.
  */
 export class LeaderRoute {
   readonly #connector: Connector;
@@ -20,7 +19,6 @@ export class LeaderRoute {
   #connection: Connection | undefined;
   #connecting: AbortController | undefined;
   #requests = 0;
-  #servesReads = false;
   readonly #backoff: Backoff;
 
   /** @param onReady called when requests may go to the leader */
@@ -34,11 +32,6 @@ export class LeaderRoute {
     return this.#connection;
   }
 
-  /** The cluster uses lease reads, so the leader serves a read sooner than a follower does. */
-  get servesReads(): boolean {
-    return this.#servesReads;
-  }
-
   /** Handles a node's report of the current leader. `main` is the client's main connection. */
   onLeader(connection: Connection, main: Connection | undefined): void {
     if (connection === this.#connection) {
@@ -46,7 +39,6 @@ export class LeaderRoute {
       this.drop();
       this.#address = connection.leader;
     } else if (connection === main) {
-      this.#servesReads = connection.welcome.extensions.leaseReads === true;
       const address = connection.isLeader ? null : connection.leader;
       if (address === this.#address) return;
       // If the old leader has not itself reported that it lost leadership, it may be frozen, so treat it as failed.

@@ -94,7 +94,6 @@ export class ClientServices {
           epoch: identity.epoch,
           electionTimeoutMs: electionTimeoutMs(parts.settings.tickMs),
           wallOffsetMs: replica.clusterClock.wallOffsetMs,
-          ...(parts.settings.leaseReads === true && { leaseReads: true }),
         },
       }),
     });
