@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { patchedSources } from '../src/patching/bundle.ts';
 import { findBug, isFoundBy } from '../src/planted-bugs/find-bug.ts';
+import { leaseBugs } from '../src/planted-bugs/leases.ts';
 import { plantedBugs } from '../src/planted-bugs/planted-bugs.ts';
 import { policyBugs } from '../src/planted-bugs/policies.ts';
 
@@ -22,8 +23,10 @@ describe('planted bugs', () => {
     assert.ok(names.length >= 24);
   });
 
-  it('are each kept for a different invariant, except the traps of policies', () => {
-    const invariants = plantedBugs.filter((bug) => !policyBugs.includes(bug)).map(({ foundBy }) => foundBy[0]);
+  it('are each kept for a different invariant, except the rules of policies and leases', () => {
+    const invariants = plantedBugs
+      .filter((bug) => ![...policyBugs, ...leaseBugs].includes(bug))
+      .map(({ foundBy }) => foundBy[0]);
     assert.deepEqual(invariants, [...new Set(invariants)]);
   });
 

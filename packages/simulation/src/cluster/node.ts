@@ -3,7 +3,7 @@ import { NONE } from '@holdfast/raft';
 import type { Replica } from '@holdfast/replica';
 import type { Seen } from '../invariants/checker.ts';
 import { watchCopies } from '../invariants/copies.ts';
-import { checkLease } from '../invariants/leases.ts';
+import { LeaseChecker } from '../invariants/leases.ts';
 import { watchResponses } from '../invariants/one-response.ts';
 import { watchRemovals } from '../invariants/reachable-quorum.ts';
 import { checkKeptHistory } from '../invariants/session-history.ts';
@@ -32,6 +32,7 @@ export class RunningNode {
   readonly #incarnation: Incarnation;
   readonly #fire: (kind: TriggerKind) => void;
   readonly #seen: Seen;
+  readonly #leases: LeaseChecker | undefined;
   #lead = NONE;
 
   /** @param mayHaveLostState after a disk fault, the node may have replaced its state and log with a peer's snapshot */
@@ -61,6 +62,11 @@ export class RunningNode {
     const fail = (violation: Violation): void => void (incarnation.isAlive && world.fail(violation));
     watchRemovals(this.replica, isReachable, fail);
     watchResponses(this.replica, world.requestIds, this.#fire, fail);
+    const countEarly = (): void => {
+      world.counts.readsBesideWrites += 1;
+    };
+    if (world.profile.leaseReads)
+      this.#leases = new LeaseChecker(this.replica, world.checker.committed, fail, countEarly);
     watchWrites(this.replica, (identity, input) => world.model.noteWrite(identity, input));
     const countRefusal = (): void => {
       world.counts.copiesRefusedByPeers += 1;
@@ -82,7 +88,7 @@ export class RunningNode {
       this.#fire('snapshot');
     }
     checker.check(seen);
-    checkLease(this.replica.raft, checker.committed);
+    this.#leases?.check();
     trace.note(seen.nodeId * 31 + seen.term * 131 + seen.commit * 8_191 + seen.applied * 65_537);
     if (this.replica.raft.lead !== this.#lead) this.#leaderChanged();
     this.#world.time.noteEvent(this.replica);

@@ -10,7 +10,7 @@ const DEPOSAL_TIMEOUTS = 4;
 const LATE_MS_MAX = 1;
 
 const hasEntries = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length > 0;
-const hasChange = ({ type, entries }: Message): boolean =>
+export const hasChange = ({ type, entries }: Message): boolean =>
   type === 'MsgApp' && entries.some((entry) => entry.type !== 'EntryNormal');
 const isCommitNotice = ({ type, entries }: Message): boolean => type === 'MsgApp' && entries.length === 0;
 

@@ -48,6 +48,7 @@ const small = (entries: number): Fixed => ({
   ...{ hasDiskEngine: true, blockBytes: 256, checkpointBytes: 4_096, logSegmentBytes: 4_096, logKeepBytes: 4_096 },
 });
 const raft = { workload: 'reads', nodes: 3, seconds: 6, faultEveryMs: 700, fixed: quick(40) } as const;
+const leases = { nodes: 3, seconds: 6, faultEveryMs: 400, fixed: { ...quick(80), leaseReads: true } } as const;
 const moves = {
   faults: ['drain', 'delay'],
   faultEveryMs: 700,
@@ -112,6 +113,15 @@ const focuses: readonly Focus[] = [
   },
   { ...alone, workload: 'reads', seconds: 25, faults: ['crash-after-step'], faultEveryMs: 6_000, fixed: quick(5) },
   { ...raft, faults: ['early-election', 'late-transfer'], fixed: { ...quick(40), leaseReads: true } },
+  { ...leases, workload: 'reads', faults: ['stranded-holder', 'clock-drift'] },
+  {
+    ...leases,
+    workload: 'mix',
+    faults: ['stranded-holder', 'slow-disk'],
+    someThresholds: ['replica.leaseUnappliedMax'],
+  },
+  { ...leases, workload: 'reads', faults: ['stranded-holder', 'membership', 'lag'], faultEveryMs: 1_000 },
+  { ...leases, workload: 'collections', proxies: 1, faults: ['delay', 'slow-disk'] },
   {
     ...three,
     workload: 'population',

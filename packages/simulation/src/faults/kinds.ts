@@ -74,6 +74,7 @@ export const faultKinds = [
   'stalled-change',
   'early-election',
   'late-transfer',
+  'stranded-holder',
   'crash-after-step',
   'forwarding',
   ...proxyFaultKinds,

@@ -1,15 +1,17 @@
-/** Faults that try to elect another leader while the old one holds a lease. They apply only to seeds with lease reads. */
-import { electionTimeoutMs } from '@holdfast/replica';
-import { intercept } from './election-faults.ts';
-import type { Fault } from './fault.ts';
+/** Faults that try to commit an entry without a node that holds a lease. They apply only to seeds with lease reads. */
+import { type Message, NONE, type NodeId } from '@holdfast/raft';
+import { electionTimeoutMs, FOLLOWER_LEASE_MS, type Replica } from '@holdfast/replica';
+import type { Machine } from '../cluster/machine.ts';
+import { hasChange, intercept } from './election-faults.ts';
+import type { Fault, Target } from './fault.ts';
 
-const CAMPAIGN_EVERY_MS = 15;
+const REPEAT_EVERY_MS = 15;
 
 export const leaseFaults = {
   /** The leader is cut off, some followers restart, and all of them campaign again and again without waiting for a timeout. */
   'early-election': (target) => {
     const { world, cluster } = target;
-    const { scheduler, profile, network } = world;
+    const { profile, network } = world;
     const { nemesis } = world.random;
     const { leader } = cluster;
     if (!profile.leaseReads || leader === undefined || network.interceptor !== undefined) return undefined;
@@ -23,25 +25,7 @@ export const leaseFaults = {
       machine.kill();
       machine.start();
     }
-    const untilMs = scheduler.nowMs + 2 * profile.leasePromiseMs;
-    const campaign = (): void => {
-      if (world.hasHealed || scheduler.nowMs > untilMs) {
-        end();
-        return;
-      }
-      scheduler.after(CAMPAIGN_EVERY_MS, campaign);
-      if (followers.length === 0) return;
-      const { node, incarnation } = nemesis.pick(followers);
-      if (node === undefined || incarnation?.isPaused !== false) return;
-      const { replica } = node;
-      if (replica.raft.lead !== id && replica.raft.lead !== 0) return;
-      incarnation.enter(() => {
-        replica.raft.forgetLeader();
-        if (replica.raft.state !== 'StateCandidate') replica.raft.campaign();
-        replica.onUnreachable(id);
-      });
-    };
-    campaign();
+    campaign(target, followers, id, 2 * profile.leasePromiseMs, end);
     return undefined;
   },
 
@@ -72,4 +56,130 @@ export const leaseFaults = {
     });
     return undefined;
   },
+
+  /**
+   * A follower that holds a lease receives no more entries, while the others try to commit: under the same leader, or
+   * after it has restarted, stepped down or handed over. Its last grants may arrive late, even after it has restarted.
+   */
+  'stranded-holder': (target) => {
+    const { world, cluster } = target;
+    const { scheduler, profile, network, counts } = world;
+    const { nemesis } = world.random;
+    const { leader, running } = cluster;
+    if (!profile.leaseReads || leader === undefined || network.interceptor !== undefined) return undefined;
+    const followers = running.filter(({ machine }) => machine !== leader.machine);
+    const holders = followers.filter(({ node }) => node.replica.raft.save().core.heldLease.series !== null);
+    if (holders.length === 0 || followers.length < 2) return undefined;
+    const holder = nemesis.pick(holders);
+    const other = nemesis.pick(followers.filter((each) => each !== holder));
+    const [leaderId, holderId] = [leader.node.member.nodeId, holder.node.member.nodeId];
+    const beginsAt = nemesis.pick([isGrant, isGrant, isGrant, hasChange]);
+    const hearsElections = nemesis.chance(0.4);
+    const grantDelayMs = nemesis.pick([0, 0, nemesis.between(0, 1.5 * FOLLOWER_LEASE_MS)]);
+    let isStranded = false;
+    const strand = (): void => {
+      isStranded = true;
+      counts.strandedHolders += 1;
+      if (grantDelayMs > 0 && nemesis.chance(0.3)) restart(holder.machine);
+      const disturb = nemesis.pick(disturbances);
+      leader.machine.incarnation?.enter(() => leader.node.replica.onUnreachable(holderId));
+      disturb(leader.machine, other.node.member.nodeId, target);
+      const rest = [leader.machine, other.machine];
+      if (disturb !== disturbances[0]) campaign(target, rest, leaderId, 2 * FOLLOWER_LEASE_MS, () => {});
+      keepBusy(target, holder.machine, 2 * FOLLOWER_LEASE_MS, end);
+    };
+    const end = intercept(target, (messages, deliver, _from, to) => {
+      if (to !== holderId) deliver();
+      else if (isStranded) {
+        if (messages.every(({ type }) => type === 'MsgHeartbeat' && grantDelayMs > 0)) deliver();
+        else if (hearsElections && messages.every(isVoteRequest)) deliver();
+      } else if (!messages.some(beginsAt)) deliver();
+      else {
+        scheduler.after(beginsAt === isGrant ? grantDelayMs : 0, deliver);
+        // After a change, leave time for a grant that must not be given.
+        scheduler.after(
+          beginsAt === isGrant ? 0 : nemesis.between(0, 20),
+          () => isStranded || world.hasHealed || strand(),
+        );
+      }
+    });
+    scheduler.after(4 * FOLLOWER_LEASE_MS, () => isStranded || end());
+    return undefined;
+  },
 } satisfies Record<string, Fault>;
+
+const isGrant = ({ type }: Message): boolean => type === 'MsgLeaseResp';
+const isVoteRequest = ({ type }: Message): boolean => type === 'MsgVote' || type === 'MsgPreVote';
+
+/** What happens to the leader while a holder is cut off. `other` is the follower that it can still reach. */
+const disturbances: readonly ((leader: Machine, other: NodeId, target: Target) => void)[] = [
+  () => {},
+  (leader) => restart(leader),
+  (leader, _other, { world }) => {
+    const { config } = leader;
+    leader.config = { ...config, leaseReads: false };
+    restart(leader);
+    world.scheduler.after(FOLLOWER_LEASE_MS, () => {
+      leader.config = config;
+    });
+  },
+  (leader) => onReplica(leader, ({ raft }) => raft.stepDown()),
+  (leader, other) => onReplica(leader, ({ raft }) => raft.stepDown(other)),
+  (leader, other) => onReplica(leader, (replica) => void replica.transferLeadership(other)),
+];
+
+function restart(machine: Machine): void {
+  machine.kill();
+  machine.start();
+}
+
+/** Runs code in the machine's process, if that is running, and then lets its driver handle Raft's output. */
+function onReplica({ node, incarnation }: Machine, run: (replica: Replica) => void): void {
+  if (node === undefined || incarnation?.isPaused !== false) return;
+  incarnation.enter(() => {
+    run(node.replica);
+    node.replica.onUnreachable(NONE);
+  });
+}
+
+function repeat({ world }: Target, forMs: number, run: () => void, onEnd: () => void): void {
+  const untilMs = world.scheduler.nowMs + forMs;
+  const next = (): void => {
+    if (world.hasHealed || world.scheduler.nowMs > untilMs) onEnd();
+    else {
+      world.scheduler.after(REPEAT_EVERY_MS, next);
+      run();
+    }
+  };
+  next();
+}
+
+/** Makes these machines campaign again and again without waiting for a timeout, until they know a new leader. */
+function campaign(target: Target, machines: Machine[], leaderId: NodeId, forMs: number, onEnd: () => void): void {
+  const once = (): void => {
+    if (machines.length === 0) return;
+    onReplica(target.world.random.nemesis.pick(machines), (replica) => {
+      const { raft } = replica;
+      if (raft.lead !== leaderId && raft.lead !== NONE) return;
+      raft.forgetLeader();
+      if (raft.state !== 'StateCandidate') raft.campaign();
+      replica.onUnreachable(leaderId);
+    });
+  };
+  repeat(target, forMs, once, onEnd);
+}
+
+/** Keeps the holder asking for its lease, and gives each leader an entry to commit. */
+function keepBusy(target: Target, holder: Machine, forMs: number, onEnd: () => void): void {
+  const once = (): void => {
+    onReplica(holder, ({ raft }) => raft.useLease());
+    const leader = target.cluster.leader?.machine;
+    if (leader === undefined) return;
+    onReplica(leader, ({ raft, commands }) => {
+      const isComplete = raft.commitIndex === raft.lastIndex;
+      if (isComplete && raft.lastIndex <= (holder.node?.replica.raft.lastIndex ?? 0))
+        commands.passTime(forMs).catch(() => {});
+    });
+  };
+  repeat(target, forMs, once, onEnd);
+}

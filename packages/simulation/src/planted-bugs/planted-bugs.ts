@@ -1,3 +1,4 @@
+import { leaseBugs } from './leases.ts';
 import { membershipBugs } from './membership.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { policyBugs } from './policies.ts';
@@ -7,7 +8,7 @@ import { requestBugs } from './requests.ts';
 import { sessionBugs } from './sessions.ts';
 import { storageBugs } from './storage.ts';
 
-/** One bug for each invariant, and the traps of policies. More would measure little, because the seeds get tuned on them. */
+/** One bug for each invariant, and the rules of policies and leases. More would measure little, because the seeds get tuned on them. */
 export const plantedBugs: readonly PlantedBug[] = [
   ...raftBugs,
   ...membershipBugs,
@@ -16,4 +17,5 @@ export const plantedBugs: readonly PlantedBug[] = [
   ...requestBugs,
   ...redisBugs,
   ...policyBugs,
+  ...leaseBugs,
 ];

@@ -46,6 +46,10 @@ export function newCounts() {
     tokensUnverified: 0,
     /** Stale reads that a partitioned node served with a revoked token during its grace period (`--stale-read-grace`). */
     readsInGrace: 0,
+    /** Lease reads that a node served while committed writes of other keys were still unapplied there. */
+    readsBesideWrites: 0,
+    /** Followers that were cut off while they held a lease. */
+    strandedHolders: 0,
     faults: 0,
     /** Faults that were timed to interrupt the recovery from another fault. */
     secondFaults: 0,
