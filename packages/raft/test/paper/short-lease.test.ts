@@ -1,6 +1,7 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import type { LeaseTiming } from '../../src/config.ts';
+import { IDLE_TICKS } from '../../src/lease.ts';
 import type { NodeId } from '../../src/types.ts';
 import { Cluster, type ClusterOptions, PRODUCT } from '../cluster.ts';
 
@@ -103,9 +104,9 @@ describe('thesis §6.4.1 lease reads, measured with a clock', () => {
       }
     };
     readsAlone();
-    pass(15);
+    pass(IDLE_TICKS - 5);
     assert.equal(readsAlone(), true);
-    pass(22);
+    pass(IDLE_TICKS + 2);
     assert.equal(isElected(2), true);
   });
 
