@@ -41,8 +41,8 @@ export class Fleet {
    * @param layout With `zones`, the nodes and the proxies are dealt out to three zones. With `jitter`, every round trip takes a
    *   random 0.2 to 2 ms.
    */
-  static async start(size: number, layout: 'zones' | 'jitter'): Promise<Fleet> {
-    const fleet = new Fleet(await VirtualCluster.start({ hasDiskEngine: false }), size);
+  static async start(size: number, layout: 'zones' | 'jitter', leaseReads = false): Promise<Fleet> {
+    const fleet = new Fleet(await VirtualCluster.start({ hasDiskEngine: false, leaseReads }), size);
     if (layout === 'zones') fleet.#separateZones();
     for (const proxy of fleet.proxies) proxy.start();
     await fleet.cluster.until(() => fleet.proxies.every(({ redisListener }) => redisListener !== undefined));

@@ -121,6 +121,7 @@ const focuses: readonly Focus[] = [
     someThresholds: ['replica.leaseUnappliedMax'],
   },
   { ...leases, workload: 'reads', faults: ['stranded-holder', 'membership', 'lag'], faultEveryMs: 1_000 },
+  { ...leases, workload: 'reads', nodes: 5, seconds: 2, faults: ['stranded-holder', 'early-election'] },
   { ...leases, workload: 'collections', proxies: 1, faults: ['delay', 'slow-disk'] },
   {
     ...three,

@@ -84,7 +84,7 @@ export const leaseFaults = {
       const disturb = nemesis.pick(disturbances);
       leader.machine.incarnation?.enter(() => leader.node.replica.onUnreachable(holderId));
       disturb(leader.machine, other.node.member.nodeId, target);
-      const rest = [leader.machine, other.machine];
+      const rest = running.filter((each) => each !== holder).map(({ machine }) => machine);
       if (disturb !== disturbances[0]) campaign(target, rest, leaderId, 2 * FOLLOWER_LEASE_MS, () => {});
       keepBusy(target, holder.machine, 2 * FOLLOWER_LEASE_MS, end);
     };

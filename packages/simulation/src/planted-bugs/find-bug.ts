@@ -45,12 +45,12 @@ const checks = new Map<string, Promise<boolean>>();
  */
 export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?: number): Promise<Hunt> {
   const { name, patches } = bug;
-  const { setting = [], options = {} } = unaimedSeconds === undefined ? bug : {};
+  const { setting = [], options = {}, needsLeases = false } = unaimedSeconds === undefined ? bug : {};
   const budget = unaimedSeconds ?? Number.MAX_SAFE_INTEGER;
   const unproven: Finding[] = [];
   let cpuSeconds = 0;
   for (let from = 1; from <= seedsMax && cpuSeconds < budget; ) {
-    const task = { from, to: seedsMax, options, cpuSecondsMax: budget - cpuSeconds };
+    const task = { from, to: seedsMax, options, needsLeases, cpuSecondsMax: budget - cpuSeconds };
     const { finding, cpuSeconds: used } = await hunt(name, [...setting, ...patches], task);
     cpuSeconds += used;
     if (finding === undefined || cpuSeconds > budget) break;

@@ -1,4 +1,5 @@
 /** A child process with patched sources. It runs seeds until one violates an invariant: see `find-bug.ts`. */
+import { focusOf } from '../faults/focuses.ts';
 import type { ProfileOptions } from '../faults/profile.ts';
 import { runSeed } from '../replay.ts';
 
@@ -7,6 +8,7 @@ export interface HuntTask {
   readonly from: number;
   readonly to: number;
   readonly options: ProfileOptions;
+  readonly needsLeases?: boolean;
   /** No seed but the first begins after this much CPU time. */
   readonly cpuSecondsMax: number;
 }
@@ -18,8 +20,9 @@ export interface HuntReport {
   readonly cpuSeconds: number;
 }
 
-process.on('message', async ({ from, to, options, cpuSecondsMax }: HuntTask) => {
+process.on('message', async ({ from, to, options, needsLeases, cpuSecondsMax }: HuntTask) => {
   for (let seed = from; seed <= to; seed += 1) {
+    if (needsLeases === true && focusOf(seed).fixed?.leaseReads !== true) continue;
     const { violation } = await runSeed(seed, options);
     const { user, system } = process.cpuUsage();
     const cpuSeconds = (user + system) / 1e6;

@@ -9,7 +9,7 @@ const views = 'packages/replica/src/reads/view-reads.ts';
 const foundBy = ['exclusive lease', 'a lease read is current', 'sessions expire on time', ...wrongReplies];
 
 function without(name: string, source: string, ...patches: SourcePatch[]): PlantedBug {
-  return { name: `lease: ${name}`, source, breaks: 'a node serves a stale read', patches, foundBy };
+  return { name: `lease: ${name}`, source, breaks: 'a node serves a stale read', patches, foundBy, needsLeases: true };
 }
 
 /** Each safety rule of follower leases, removed. The numbers are those in `follower-leases.ts`. */

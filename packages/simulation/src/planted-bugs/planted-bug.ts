@@ -20,4 +20,6 @@ export interface PlantedBug {
   readonly foundBy: readonly string[];
   /** Steers seeds toward a bug that default seeds seldom find. */
   readonly options?: ProfileOptions;
+  /** Skips the seeds whose focus is not on leases, which seldom reach the bug. The others run unchanged. */
+  readonly needsLeases?: boolean;
 }
