@@ -38,6 +38,8 @@ function sampleOf(meters: Meters, clock: Clock) {
     writesMs: requests.writes.sumMs,
     requestsShed: requests.shedRequests,
     leaderChanges: meters.leaderChanges,
+    leaseReads: meters.leaseReads,
+    keyReads: meters.leaseReads + meters.confirmedReads,
   };
 }
 
@@ -78,6 +80,7 @@ export class LoadSampler {
     const abortedScripts = now.abortedScripts - minuteAgo.abortedScripts;
     const hasAborted = abortedScripts > 0 || now.atMs - this.#logged.atMs < HOUR_MS;
     const costliest = costliestOf(slowLog.entries('execution'), this.#clock.wallMs() - elapsedMs);
+    const keyReads = now.keyReads - minuteAgo.keyReads;
     const isTrafficDue = now.atMs >= this.#trafficDueAtMs;
     if (isTrafficDue) this.#trafficDueAtMs = now.atMs + TRAFFIC_EVERY_MS;
     this.info = {
@@ -98,6 +101,7 @@ export class LoadSampler {
       traffic: isTrafficDue ? traffic.clients : this.info.traffic,
       disconnectedClients: now.disconnectedClients - minuteAgo.disconnectedClients,
       connectionsRejected: now.connectionsRejected - minuteAgo.connectionsRejected,
+      leaseReadShare: keyReads === 0 ? undefined : (now.leaseReads - minuteAgo.leaseReads) / keyReads,
       ...resourceInfo(this.#meters),
     };
     this.#logAborted(now);

@@ -143,6 +143,8 @@ const fieldTypes = {
   abortedScripts: 'number',
   disconnectedClients: 'number',
   connectionsRejected: 'number',
+  /** The share of the linearizable reads of keys that were served under a lease. Absent if there were no such reads. */
+  leaseReadShare: 'number',
   traffic: 'traffic',
 
   /** These fields cover the last hour. */

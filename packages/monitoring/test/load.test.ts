@@ -152,6 +152,18 @@ describe('a node under load', () => {
     assert.deepEqual(findings(), [], 'timeouts under an earlier leader do not count');
   });
 
+  it("reports the share of the last minute's reads that it served under a lease", () => {
+    const shareAfter = (seconds: number, leaseReads: number, confirmedReads: number) => {
+      repeat(seconds, () => {
+        node.meters.leaseReads += leaseReads;
+        node.meters.confirmedReads += confirmedReads;
+        node.idle(1_000);
+      });
+      return parseNodeInfo(JSON.stringify(node.sampler.info)).leaseReadShare;
+    };
+    assert.deepEqual([shareAfter(5, 0, 9), shareAfter(60, 3, 1), shareAfter(60, 0, 0)], [0, 0.75, undefined]);
+  });
+
   it('warns near and at a connection limit, and when memory runs short', () => {
     const { connections, memory } = node.meters;
     const native = { open: 799, max: 1_000, rejected: 0 };

@@ -75,6 +75,10 @@ const node = object({
   busyShare: maybe(number, 'How much of the last ten seconds its main thread was busy, from 0 to 1'),
   eventLoopDelayP99Ms: maybe(number, 'p99 event loop delay'),
   errorsPerSecond: maybe(number, 'Failed requests, averaged over the last minute'),
+  leaseReadShare: maybe(
+    number,
+    "With `--lease-reads`, the share of the last minute's reads that it served alone, from 0 to 1",
+  ),
 } satisfies Record<keyof NodeOverview, Schema>);
 
 const history = object({

@@ -30,6 +30,14 @@ const requests: readonly Metric[] = [
     'Requests that this node refused as not executed, because of overload.',
     (meters) => meters.requests.shedRequests,
   ),
+  counter(
+    'holdfast_linearizable_reads_total{method}',
+    'Linearizable reads of keys, by method: lease (served by this node alone) or read_index (confirmed by a quorum). A batched read counts once.',
+    ({ leaseReads, confirmedReads }) => [
+      ...sample(leaseReads, { method: 'lease' }),
+      ...sample(confirmedReads, { method: 'read_index' }),
+    ],
+  ),
   histogram(
     'holdfast_read_duration_seconds',
     'Latency of lookups and Redis reads, including failed ones. A batched read counts the whole batch.',

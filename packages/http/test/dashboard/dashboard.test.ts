@@ -98,6 +98,18 @@ describeInBrowser('the dashboard', function (browser: () => Browser) {
     assert.deepEqual(new Set(cells.slice(2).map((cell) => cell.replace(/\s+/g, ' '))), new Set(['– unknown']));
   });
 
+  it('shows the share of lease reads only for the nodes that report one', async () => {
+    const nodes = [nodeOf('n1', { leaseReadShare: 0.98 }), nodeOf('n2', { leaseReadShare: 0 }), nodeOf('n3')];
+    port.overview = overviewOf({ nodes });
+    await open();
+    await heading('Healthy');
+    const cells = await page.getByRole('grid', { name: 'Nodes' }).locator('[data-name="Reads/s"]').allInnerTexts();
+    assert.deepEqual(
+      cells.map((cell) => /\S+ by lease/.exec(cell)?.[0]),
+      ['98% by lease', '0% by lease', undefined],
+    );
+  });
+
   it('has no link to the loopback address of another host', async () => {
     const on = (name: string, http: string) => nodeOf(name, { address: `${name}.example:7400`, http });
     port.overview = overviewOf({

@@ -220,6 +220,7 @@ export class ClusterOverview {
       redisCommandsPerSecond: metrics?.redisCommandsPerSecond ?? null,
       proxies: info?.proxies?.length ?? null,
       slow: slowCauses.find((cause) => cause === info?.slowCause) ?? null,
+      leaseReadShare: info?.leaseReads === true ? rounded(info.leaseReadShare ?? null) : null,
       busyShare: info?.busyShare ?? null,
       eventLoopDelayP99Ms: rounded(info?.eventLoopDelayP99Ms ?? null),
       errorsPerSecond: rounded(info?.traffic?.reduce((sum, client) => sum + client.errorsPerSecond, 0) ?? null),

@@ -61,7 +61,7 @@ function rowOf(node: NodeOverview, isHere: boolean, nowMs: number): Row {
       metricCell(node.behind, count, (value) => `${value} entries behind the commit index`),
       metricCell(node.roundTripMs, millis, exactMs),
       metricCell(node.fsyncP99Ms, millis, exactMs),
-      flow(node.readsPerSecond, node.readP99Ms),
+      reads(node),
       flow(node.writesPerSecond, node.writeP99Ms),
       metricCell(node.errorsPerSecond ?? null, rate, (value) => `${value} per second over the last minute`),
       metricCell(node.clients, count, (value) => `${value} client connections`),
@@ -97,6 +97,18 @@ function flow(perSecond: number | null, p99Ms: number | null): Row['cells'][numb
       (value) => `${value.toFixed(2)} per second${p99Ms === null ? '' : `, p99 ${exactMs(p99Ms)}`}`,
     ),
     below: p99Ms === null ? undefined : `p99 ${millis(p99Ms)}`,
+  };
+}
+
+function reads({ readsPerSecond, readP99Ms, leaseReadShare }: NodeOverview): Row['cells'][number] {
+  const cell = flow(readsPerSecond, readP99Ms);
+  if (typeof leaseReadShare !== 'number') return cell;
+  const share = percent(leaseReadShare);
+  const explained = `In the last minute, it served ${share} of its reads alone, under a lease`;
+  return {
+    ...cell,
+    below: vnode('div', {}, cell.below ?? '', vnode('div', {}, `${share} by lease`)),
+    hint: cell.hint === undefined ? explained : `${cell.hint}. ${explained}`,
   };
 }
 
