@@ -93,7 +93,7 @@ describe('holdfast proxy', function () {
   });
 
   it('keeps pipelines, transactions and scripts strictly serializable while a leader is frozen and killed', async () => {
-    await using mixed = await MixedHistory.start(new Random(1).next, [], true);
+    await using mixed = await MixedHistory.start(new Random(1).next, [], { hasProxies: true });
     const history = await mixed.transactionsUnderFaults();
     assert.equal(findAnomaly(history), undefined);
     assert.ok(history.filter(({ status }) => status === 'ok').length >= 50);

@@ -1,5 +1,6 @@
 /** Clients of Redis, of Holdfast and of HTTP use the same sessions through all nodes while these fail: is it one copy? */
 
+import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Client } from '@holdfast/client';
@@ -11,8 +12,9 @@ import {
 } from '../../../packages/linearizability/src/index.ts';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { sleep, until } from '../../../test-kit/src/waiting.ts';
-import { ClusterProcess, type NodeProcess, rotations } from '../cluster-process.ts';
-import { isThroughProxy, type Proxies, startProxies } from '../redis-route.ts';
+import { ClusterProcess, command, type NodeProcess, rotations } from '../cluster-process.ts';
+import { type ReadCounts, readCountsAt, sumOf } from '../leases/read-counts.ts';
+import { type Proxies, startProxies } from '../redis-route.ts';
 import { writesOf } from './counting.ts';
 import { type Endpoint, token } from './endpoint.ts';
 import { HttpEndpoint } from './http-endpoint.ts';
@@ -29,6 +31,8 @@ const WORDS = 3;
 const FROZEN_MS = 1_500;
 /** Longer than a node keeps a request of Redis waiting. */
 const PARTED_MS = 3_500;
+/** Twice a follower's lease, so that some pauses end within a lease, and some after it. */
+const PAUSED_MS_MAX = 600;
 const DEAD_MS = 500;
 const CALM_MS = 300;
 /** So many operations of each client, about, that is told lies. */
@@ -41,6 +45,21 @@ export interface Round {
   readonly result: Result;
 }
 
+interface Options {
+  readonly hasProxies?: boolean;
+  /** Starts the nodes with `--lease-reads`, and adds a pause of a follower and a leadership transfer to each round. */
+  readonly hasLeases?: boolean;
+  /** The command of the release that the nodes run until `underUpgrade`. */
+  readonly executable?: string;
+}
+
+/** @returns a summary of a round that is linearizable */
+export function assertLinearizable({ operations, result }: Round): string {
+  assert.ok(result.ok, result.verdict === 'violation' ? result.explanation : result.verdict);
+  const unknown = operations.filter(({ status }) => status === 'info').length;
+  return `${operations.length} operations, ${unknown} unknown: ${result.verdict}`;
+}
+
 /** A cluster with every listener of every node open. */
 export class MixedHistory implements AsyncDisposable {
   readonly #cluster: ClusterProcess;
@@ -49,6 +68,10 @@ export class MixedHistory implements AsyncDisposable {
   readonly #random: () => number;
   readonly #nodes: readonly Ports[];
   readonly #proxies: Proxies;
+  readonly #options: Options;
+  readonly #upgraded = new Set<NodeProcess>();
+  /** For each node, the reads of its processes that have ended. */
+  readonly #earlierReads: ReadCounts[] = [];
   #rounds = 0;
 
   private constructor(
@@ -58,7 +81,9 @@ export class MixedHistory implements AsyncDisposable {
     random: () => number,
     nodes: readonly Ports[],
     proxies: Proxies,
+    options: Options,
   ) {
+    this.#options = options;
     this.#proxies = proxies;
     this.#nodes = nodes;
     this.#cluster = cluster;
@@ -71,16 +96,16 @@ export class MixedHistory implements AsyncDisposable {
   static async start(
     random: () => number,
     hosts: readonly NodeHost[] = [],
-    hasProxies = isThroughProxy,
+    options: Options = {},
   ): Promise<MixedHistory> {
     const cluster = await ClusterProcess.start(0);
     try {
       const tokenFile = join(cluster.directory, 'token');
       await writeFile(tokenFile, token, { mode: 0o600 });
       const nodes: Ports[] = [];
-      for (let i = 0; i < NODES; i += 1) nodes.push(await addNode(cluster, tokenFile, hosts[i]));
+      for (let i = 0; i < NODES; i += 1) nodes.push(await addNode(cluster, tokenFile, hosts[i], options));
       const { addresses } = cluster;
-      const proxies = await startProxies(addresses, hasProxies);
+      const proxies = await startProxies(addresses, options.hasProxies);
       const routes = nodes.map((node, i) => ({
         ...node,
         ...(proxies[i] && { host: '127.0.0.1', redis: proxies[i].port }),
@@ -91,7 +116,7 @@ export class MixedHistory implements AsyncDisposable {
           new NativeEndpoint(name, rotations(addresses)[i] ?? []),
           new HttpEndpoint(name, origin),
         ]);
-      return new MixedHistory(cluster, [...open(), ...open()], hosts, random, routes, proxies);
+      return new MixedHistory(cluster, [...open(), ...open()], hosts, random, routes, proxies, options);
     } catch (error) {
       await cluster[Symbol.asyncDispose]();
       throw error;
@@ -100,11 +125,40 @@ export class MixedHistory implements AsyncDisposable {
 
   /** The network is parted for a while, or else the leader is frozen. Then whoever leads is killed and started again. */
   underFaults(partition?: Partition): Promise<Round> {
+    return this.#recordDuring(() => this.#disturb(partition));
+  }
+
+  /** Restarts one node with this release, awaits `whenStarted`, and continues as `underFaults` does. */
+  underUpgrade(node: NodeProcess, whenStarted?: () => Promise<void>): Promise<Round> {
+    return this.#recordDuring(async () => {
+      await node.stop();
+      this.#upgraded.add(node);
+      await node.start();
+      await whenStarted?.();
+      await this.#disturb(undefined);
+    });
+  }
+
+  get nodes(): readonly NodeProcess[] {
+    return this.#cluster.nodes;
+  }
+
+  /** For each node, the reads of all its processes so far. */
+  readCounts(): Promise<ReadCounts[]> {
+    return Promise.all(this.#nodes.map((_, at) => this.#readCountsOf(at)));
+  }
+
+  async #readCountsOf(at: number): Promise<ReadCounts> {
+    const current = await readCountsAt(this.#nodes[at]?.origin ?? '', token);
+    return sumOf([current, this.#earlierReads[at] ?? sumOf([])]);
+  }
+
+  #recordDuring(faults: () => Promise<void>): Promise<Round> {
     return this.#record(this.#endpoints, async (clients) => {
       // A client that never gets in would see nothing wrong.
       const isServed = ({ operations }: RecordingClient) => operations.some(({ status }) => status === 'ok');
       await until('an answer for every client', async () => clients.every(isServed));
-      await this.#disturb(partition);
+      await faults();
       await untilRecorded(clients, OPERATIONS_MIN);
     });
   }
@@ -119,10 +173,23 @@ export class MixedHistory implements AsyncDisposable {
     await sleep(CALM_MS);
     await (partition === undefined ? freeze(await this.#leader()) : this.#part(partition));
     await sleep(CALM_MS);
+    if (this.#options.hasLeases) await this.#disturbLeases();
     const leader = await this.#leader();
+    const at = this.nodes.indexOf(leader);
+    this.#earlierReads[at] = await this.#readCountsOf(at);
     await leader.kill();
     await sleep(DEAD_MS);
-    await leader.start();
+    await leader.start(undefined, this.#upgraded.has(leader) ? command : this.#options.executable);
+    await sleep(CALM_MS);
+  }
+
+  async #disturbLeases(): Promise<void> {
+    const leader = await this.#leader();
+    const followers = this.nodes.filter((node) => node !== leader);
+    await freeze(followers[Math.floor(this.#random() * followers.length)] ?? leader, this.#random() * PAUSED_MS_MAX);
+    await sleep(CALM_MS);
+    await using client = new Client({ nodes: this.#cluster.addresses, token, timeoutMs: 60_000 });
+    await client.execute({ type: 'step-down', to: null });
     await sleep(CALM_MS);
   }
 
@@ -199,15 +266,21 @@ interface Ports {
   readonly origin: string;
 }
 
-async function addNode(cluster: ClusterProcess, tokenFile: string, nodeHost: NodeHost | undefined): Promise<Ports> {
+async function addNode(
+  cluster: ClusterProcess,
+  tokenFile: string,
+  nodeHost: NodeHost | undefined,
+  { hasLeases, executable }: Options,
+): Promise<Ports> {
   const host = nodeHost?.address ?? '127.0.0.1';
   const [redis, http] = nodeHost === undefined ? [await freePort(), await freePort()] : [6379, 8400];
   const flags = ['--redis', `${host}:${redis}`, '--http', `${host}:${http}`, '--token-file', tokenFile];
+  if (hasLeases) flags.push('--lease-reads');
   if (nodeHost === undefined)
-    return { name: (await cluster.add(flags)).name, host, redis, origin: `http://${host}:${http}` };
+    return { name: (await cluster.add(flags, [], executable)).name, host, redis, origin: `http://${host}:${http}` };
   flags.push('--redis-plaintext');
   flags.push('--listen', `${host}:7400`, '--http-cert', nodeHost.certificateFile, '--http-key', nodeHost.keyFile);
-  const { name } = await cluster.add(flags, ['ip', 'netns', 'exec', nodeHost.namespace]);
+  const { name } = await cluster.add(flags, ['ip', 'netns', 'exec', nodeHost.namespace], executable);
   return { name, host, redis, origin: `https://${host}:${http}` };
 }
 
@@ -217,8 +290,8 @@ async function leaderAt(address: string): Promise<string | null> {
   return (await client.status()).leader;
 }
 
-async function freeze(node: NodeProcess): Promise<void> {
+async function freeze(node: NodeProcess, durationMs = FROZEN_MS): Promise<void> {
   node.freeze();
-  await sleep(FROZEN_MS);
+  await sleep(durationMs);
   node.thaw();
 }

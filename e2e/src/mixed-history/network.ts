@@ -48,6 +48,12 @@ export const partitions: readonly Partition[] = [
   { name: 'one link of the leader is cut', deposes: false, directions: between },
 ];
 
+/** A follower keeps asking for leases that it cannot get, or keeps up with a leader that cannot know it. */
+export const oneWayFollowers: readonly Partition[] = [
+  { name: 'a follower does not hear the leader', deposes: false, directions: (leader, first) => [[leader, first]] },
+  { name: 'the leader does not hear a follower', deposes: false, directions: (leader, first) => [[first, leader]] },
+];
+
 /** Packets are dropped where they arrive, so that the sender is told nothing, until the result is disposed of. */
 export async function cut(directions: readonly Direction[]): Promise<AsyncDisposable> {
   const nft = ({ namespace }: Direction[1], rules: string) => run('ip', ['netns', 'exec', namespace, 'nft', rules]);

@@ -10,7 +10,10 @@ import { requires } from './criteria.ts';
 const names = ['n1', 'n2', 'n3'];
 const main = fileURLToPath(new URL('../mixed-history/main.ts', import.meta.url));
 
-export async function proveInNamespaces(test: 'mixed-history' | 'redis-order', rounds: number): Promise<void> {
+export async function proveInNamespaces(
+  test: 'mixed-history' | 'redis-order' | 'lease-history',
+  size: number,
+): Promise<void> {
   const canPartition = process.getuid?.() === 0 && spawnSync('nft', ['--version']).status === 0;
   requires(canPartition, 'root on Linux, iproute2, nftables and openssl, for network namespaces');
   await using scratch = await temporaryDirectory();
@@ -27,7 +30,7 @@ export async function proveInNamespaces(test: 'mixed-history' | 'redis-order', r
     address: network.addressOf(name),
     ...pem,
   }));
-  const clients = [process.execPath, ...process.execArgv, main, test, String(rounds), JSON.stringify(hosts)];
+  const clients = [process.execPath, ...process.execArgv, main, test, String(size), JSON.stringify(hosts)];
   const child = spawn('ip', ['netns', 'exec', network.machine, ...clients], { stdio: 'inherit', env });
   assert.deepEqual(await once(child, 'exit'), [0, null]);
 }

@@ -93,6 +93,7 @@ const chosenSteps: readonly Step[] = [
   // Kills and partitions.
   inLane('kills --rounds 2', 2),
   inLane('mixed-history 5', 2),
+  inLane('lease-history', 21),
   alone('slow-names', 2),
   alone('networks --only idle-firewall,drains', 5),
   inLane('networks --smoke', 3),

@@ -1,6 +1,6 @@
 /**
  * A rolling upgrade from the previous release under load. The part `held` rolls it back, repeats it and then switches.
- * The part `proxies` follows the manual, and `bootstrap` forms a cluster of both releases.
+ * The part `proxies` follows the manual, `leases` looks for stale reads, and `bootstrap` forms a cluster of both releases.
  */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ import { LoadedCluster, TIMEOUT_MS, untilSwitched } from './loaded-cluster.ts';
 import { servesPolicies } from './policies.ts';
 import { released } from './release.ts';
 import { servesStreams } from './streams.ts';
+import { upgradesWithLeases } from './with-leases.ts';
 import { upgradesWithProxies } from './with-proxies.ts';
 
 const HOLD = ['--hold-upgrade'];
@@ -23,6 +24,7 @@ const HOLD = ['--hold-upgrade'];
 const parts: Readonly<Record<string, () => Promise<void>>> = {
   bootstrap: bootstrapsBesideRelease,
   held: holdsAndSwitches,
+  leases: upgradesWithLeases,
   proxies: upgradesWithProxies,
 };
 for (const name of process.argv[3]?.split(',') ?? Object.keys(parts))

@@ -59,10 +59,10 @@ export const installationTests: StressTests = {
     program: 'e2e/src/upgrade/old-programs.ts',
   },
   upgrade: {
-    does: 'Upgrades from 0.11.0, built in DIR, under load: holds, catches up, rolls back and switches (held); also with login records and proxies of both releases, which needs systemd-socket-activate (proxies); and forms a cluster of both releases (bootstrap). A second argument selects among these parts.',
+    does: 'Upgrades from 0.11.0, built in DIR, under load: holds, catches up, rolls back and switches (held); also with login records and proxies of both releases, which needs systemd-socket-activate (proxies); with --lease-reads, pauses and kills (leases); and forms a cluster of both releases (bootstrap). A second argument selects among these parts.',
     passesIf:
-      'no acknowledged native or Redis write is lost, the replicas agree after every restart, no request fails through the proxies or in the session stores of either release, which share sessions and keep their limits, and a rollback is refused only after the switch',
-    minutes: 6,
+      'no acknowledged native or Redis write is lost, the replicas agree after every restart, no request fails through the proxies or in the session stores of either release, which share sessions and keep their limits, every history with leases is linearizable, and a rollback is refused only after the switch',
+    minutes: 7,
     program: 'e2e/src/upgrade/main.ts',
     requires: 'DIR',
     releaseCommits: [previousCommit],

@@ -25,6 +25,23 @@ export const networkTests: StressTests = {
     size: 15,
     load: async () => (await import('../mixed-history.ts')).proveInNamespaces.bind(null, 'redis-order'),
   },
+  'lease-history': {
+    does: 'Runs the clients of mixed-history, and in every fourth round those of redis-order, for SIZE seconds on nodes with --lease-reads. Adds one-way links and pauses of followers, and leadership transfers. Needs root.',
+    passesIf:
+      'every history is linearizable, every node serves reads under a lease, and planted stale reads and lost writes are detected',
+    minutes: 21,
+    smoke: '20',
+    size: 1_200,
+    load: async () => (await import('../mixed-history.ts')).proveInNamespaces.bind(null, 'lease-history'),
+  },
+  'lease-costs': {
+    does: 'Compares writes with and without --lease-reads while every node serves reads: their speed, their longest pause when a node is killed, frozen or cut off, a disk hangs or a link works one way, and their speed beside a slow disk. Options: --only, --rounds (of each fault), --seconds (of each speed). Needs root.',
+    passesIf:
+      'leases slow writes by a factor of at most 1.2, also from 10 s after a disk became slow, and add at most 0.35 s to the median pause of each fault',
+    minutes: 5,
+    smoke: '--only speed,follower-frozen,leader-killed --rounds 1 --seconds 1',
+    program: 'e2e/src/leases/costs-main.ts',
+  },
   networks: {
     does: 'Runs nodes on paths that drop large packets, behind a firewall that forgets idle connections, and on IPv4, IPv6 and both. Restarts them with drain --wait, beside faults and all at once. Needs root. Options: --only, --rounds (of restarts), --clone, --from (a clone of the release to upgrade).',
     passesIf:
