@@ -9,13 +9,20 @@ const pathOf = (relative: string): string => fileURLToPath(new URL(relative, imp
 const command = [process.execPath, pathOf('../../scripts/run.mjs'), '--source', 'bench/src/page/main.ts'];
 
 describe('the benchmark of a page', () => {
-  it('measures commands and Express on Holdfast, with and without a due write', async function () {
+  it('measures commands, hashes and Express on Holdfast with leases, with and without a due write', async function () {
     if (process.platform !== 'linux' || findProgram('cc') === undefined) skip(this, 'it needs Linux and a C compiler');
     this.timeout(300_000);
-    const options = '--systems holdfast --pages commands,express --round-trips 1 --seconds 0 --warm-up 0'.split(' ');
+    const options = '--systems leases --pages commands,hash,express --round-trips 1 --seconds 0 --warm-up 0'.split(' ');
     const { code, stdout, stderr } = await runProgram([...command, ...options], { cwd: pathOf('../..') });
     assert.equal(code, 0, stderr);
     const rows = [...stdout.matchAll(/^\| (.+?) +\| +1 \| +[\d.]+\/[\d.]+\/[\d.]+ \|$/gm)].map(([, page]) => page);
-    assert.deepEqual(rows, ['two reads', 'two reads, due', 'Express', 'Express, due']);
+    assert.deepEqual(rows, [
+      'two reads',
+      'two reads, due',
+      'two reads, hash',
+      'two reads, hash, due',
+      'Express',
+      'Express, due',
+    ]);
   });
 });

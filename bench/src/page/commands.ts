@@ -11,12 +11,26 @@ import type { Store } from './stores.ts';
 const session = 'v'.repeat(SESSION_BYTES);
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 
+/** The fields of Spring Session. They are sorted, so that every store replies in this order. */
+const fields = Object.entries({
+  creationTime: '1700000000000',
+  lastAccessedTime: '1700000000000',
+  maxInactiveInterval: '1800',
+  'sessionAttr:SPRING_SECURITY_CONTEXT': session,
+}).flat();
+
 export function commandSite(store: Store): Promise<Site> {
-  return store.kind === 'etcd' ? etcdSite(store) : redisSite(store);
+  return store.kind === 'etcd' ? etcdSite(store) : redisSite(store, 'string');
+}
+
+export function hashSite(store: Store): Promise<Site> {
+  return redisSite(store, 'hash');
 }
 
 /** Each user has a connection. */
-async function redisSite(store: Store): Promise<Site> {
+async function redisSite(store: Store, type: 'string' | 'hash'): Promise<Site> {
+  const [readCommand, stored] =
+    type === 'hash' ? ['HGETALL', `*${fields.length}\r\n${fields.map(bulk).join('')}`] : ['GET', bulk(session)];
   const connections: RedisConnection[] = [];
   const connect = async (zone: number) => {
     const connection = await RedisConnection.open(store.addresses[zone] ?? '', store.password);
@@ -30,8 +44,11 @@ async function redisSite(store: Store): Promise<Site> {
     async logIn({ user, zone, ttlMs }) {
       const send = await connect(zone);
       const [sessionKey, loginKey] = [`session:${user}`, `login:${user}`];
-      const read = () => send(bulk(session), 'GET', sessionKey);
-      await send('+OK\r\n', 'SET', sessionKey, session, 'PX', `${ttlsMs.notDue}`);
+      const read = () => send(stored, readCommand, sessionKey);
+      if (type === 'hash') {
+        await send(`:${fields.length / 2}\r\n`, 'HSET', sessionKey, ...fields);
+        await send(':1\r\n', 'PEXPIRE', sessionKey, `${ttlsMs.notDue}`);
+      } else await send('+OK\r\n', 'SET', sessionKey, session, 'PX', `${ttlsMs.notDue}`);
       if (store.kind === 'holdfast') {
         await send('+OK\r\n', 'SESSION.CREATE', loginKey, user, '{}', 'PX', `${ttlMs}`);
         return () => timed(() => read().then(() => send(':1\r\n', 'SESSION.CHECK', loginKey, user)));

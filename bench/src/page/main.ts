@@ -11,7 +11,7 @@ import { findProgram, Scene } from '../processes.ts';
 import { machineLine } from '../report.ts';
 import { runBenchmark } from '../run-benchmark.ts';
 import { djangoSite, expressSite } from './applications.ts';
-import { commandSite } from './commands.ts';
+import { commandSite, hashSite } from './commands.ts';
 import { measure, type Result, warmUp } from './rounds.ts';
 import type { Site } from './site.ts';
 import { type Store, startEtcd, startHoldfast, startValkey } from './stores.ts';
@@ -19,8 +19,8 @@ import { ZoneNetwork, zones } from './zones.ts';
 
 const usage = `usage: npm run bench:page -- [options]
 
-  --pages LIST        commands, express, django (default: all)
-  --systems LIST      holdfast, other, valkey, etcd (default: all)
+  --pages LIST        commands, hash, express, django (default: all)
+  --systems LIST      leases (this clone with --lease-reads), holdfast, other, valkey, etcd (default: all)
   --beside DIR        the built clone that is the system "other" (default: the previous release, which is built if necessary)
   --round-trips LIST  milliseconds between zones; each is measured (default: 1,2)
   --seconds N         for each page and round trip, shared by the systems (default: 28)
@@ -32,10 +32,11 @@ It needs Linux and a C compiler; etcd and Go for etcd; and micromamba, which ins
 
 const pages = {
   commands: { title: 'two reads', siteOn: commandSite },
+  hash: { title: 'two reads, hash', siteOn: hashSite },
   express: { title: 'Express', siteOn: expressSite },
   django: { title: 'Django', siteOn: djangoSite },
 } as const;
-const systems = ['holdfast', 'other', 'valkey', 'etcd'] as const;
+const systems = ['leases', 'holdfast', 'other', 'valkey', 'etcd'] as const;
 /** Within this time of its first command, a proxy has measured the nodes and chosen one. */
 const NODE_CHOICE_MS = 4_000;
 
@@ -71,7 +72,7 @@ type Options = ReturnType<typeof parseOptions>;
 async function startStore(name: (typeof systems)[number], network: ZoneNetwork, options: Options): Promise<Store> {
   const scene = await Scene.create(`page-${name}`, options.directory);
   scene.relayTo = network.remote;
-  if (name === 'holdfast') return startHoldfast(scene, network, command);
+  if (name === 'holdfast' || name === 'leases') return startHoldfast(scene, network, command, name === 'leases');
   if (name === 'other') return startHoldfast(scene, network, commandIn(options.beside ?? (await builtRelease())));
   return name === 'valkey' ? startValkey(scene, network) : startEtcd(scene, findEtcd() ?? 'etcd');
 }
@@ -100,7 +101,7 @@ async function comparePage(page: keyof typeof pages, stores: readonly Store[], n
   const sites: Site[] = [];
   const lines: string[][] = [];
   try {
-    // The frameworks have no session store for etcd.
+    // etcd has no hashes, and the frameworks have no session store for it.
     for (const store of stores) if (page === 'commands' || store.kind !== 'etcd') sites.push(await siteOn(store));
     if (sites.length === 0) return lines;
     for (const site of sites) {

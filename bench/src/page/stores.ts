@@ -38,13 +38,16 @@ async function versionOf(...command: string[]): Promise<string> {
  * other's. A proxy starts on an address that it recognizes as loopback, so the other nodes are given as 0.0.0.0, which
  * Linux also routes there.
  */
-export async function startHoldfast(scene: Scene, network: ZoneNetwork, program: string): Promise<Store> {
+export async function startHoldfast(
+  scene: Scene,
+  network: ZoneNetwork,
+  program: string,
+  hasLeases = false,
+): Promise<Store> {
   const secretFile = join(scene.directory, 'root-secret');
   await writeFile(secretFile, randomBytes(32).toString('hex'), { mode: 0o600 });
-  const nodes = await holdfast('proxy', async () => ['--token-file', secretFile], program).start(
-    scene,
-    process.execPath,
-  );
+  const flags = ['--token-file', secretFile, ...(hasLeases ? ['--lease-reads'] : [])];
+  const nodes = await holdfast('proxy', async () => flags, program).start(scene, process.execPath);
   const leader = await nodes.leader();
   await nodes.close?.();
   const addresses: string[] = [];
@@ -61,7 +64,7 @@ export async function startHoldfast(scene: Scene, network: ZoneNetwork, program:
     await proxy.printed(/^ready /m, READY_TIMEOUT_MS);
     addresses.push(listen);
   }
-  const title = `Holdfast ${await versionOf(process.execPath, program)}`;
+  const title = `Holdfast ${await versionOf(process.execPath, program)}${hasLeases ? ', leases' : ''}`;
   return { kind: 'holdfast', title, scene, addresses, password: nodes.password };
 }
 

@@ -7,7 +7,7 @@ import type { Measurement } from '../model.ts';
 import type { RunningSystem } from '../systems/system.ts';
 import type { Row } from './rows.ts';
 
-/** Reads before each kill. They keep a lease alive, and give the restarted node time to catch up. */
+/** Reads before each kill. They give the restarted node time to catch up. */
 const READ_MS = 700;
 
 export async function measureFailover(row: Row, system: RunningSystem, kills: number): Promise<Measurement> {

@@ -113,7 +113,6 @@ export const rows: readonly Row[] = [
   { ...lone, name: 'get-1', title: 'lone `GET`' },
   { ...failover, name: 'failover', title: 'failover' },
   { ...lone, name: 'get-lease', title: 'lone `GET`, `--lease-reads`', hasLease: true },
-  { ...failover, name: 'failover-lease', title: 'failover, `--lease-reads`', hasLease: true },
   { ...cold, name: 'get-cold', title: '`GET`, 40% in memory', request: 'GET' },
   { ...cold, ...multiplexed, name: 'get-256-cold', title: 'native `get`, 40% in memory', request: 'get' },
   { ...stored, name: 'store-encrypted', title: 'native `store`, encrypted', storage: 'encrypted' },
