@@ -41,7 +41,8 @@ export class ReadCluster implements AsyncDisposable {
     await Promise.all(hosts.map(({ node }) => node.start([...flags, ...(this.hasLeases ? ['--lease-reads'] : [])])));
     for (const host of hosts) {
       await this.#routes.get(host)?.[Symbol.asyncDispose]();
-      this.#routes.set(host, await redisRoute(host.name, host.ip[4], 6379, this.#site.token));
+      const open = () => redisRoute(host.name, host.ip[4], 6379, this.#site.token).catch(() => undefined);
+      this.#routes.set(host, await until(`${host.name} serves reads`, open));
     }
   }
 
