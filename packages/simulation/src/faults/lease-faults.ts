@@ -73,7 +73,7 @@ export const leaseFaults = {
     const holder = nemesis.pick(holders);
     const other = nemesis.pick(followers.filter((each) => each !== holder));
     const [leaderId, holderId] = [leader.node.member.nodeId, holder.node.member.nodeId];
-    const beginsAt = nemesis.pick([isGrant, isGrant, isGrant, hasChange]);
+    const beginsAt = profile.faults.has('membership') && nemesis.chance(0.6) ? hasChange : isGrant;
     const hearsElections = nemesis.chance(0.4);
     const grantDelayMs = nemesis.pick([0, 0, nemesis.between(0, 1.5 * FOLLOWER_LEASE_MS)]);
     let isStranded = false;
@@ -81,11 +81,12 @@ export const leaseFaults = {
       isStranded = true;
       counts.strandedHolders += 1;
       if (grantDelayMs > 0 && nemesis.chance(0.3)) restart(holder.machine);
-      const disturb = nemesis.pick(disturbances);
+      const isDeparture = nemesis.chance(0.5);
+      const disturb = nemesis.pick(isDeparture ? departures : disturbances);
       leader.machine.incarnation?.enter(() => leader.node.replica.onUnreachable(holderId));
       disturb(leader.machine, other.node.member.nodeId, target);
       const rest = running.filter((each) => each !== holder).map(({ machine }) => machine);
-      if (disturb !== disturbances[0]) campaign(target, rest, leaderId, 2 * FOLLOWER_LEASE_MS, () => {});
+      if (isDeparture) campaign(target, rest, leaderId, 2 * FOLLOWER_LEASE_MS, () => {});
       keepBusy(target, holder.machine, 2 * FOLLOWER_LEASE_MS, end);
     };
     const end = intercept(target, (messages, deliver, _from, to) => {
@@ -111,9 +112,17 @@ export const leaseFaults = {
 const isGrant = ({ type }: Message): boolean => type === 'MsgLeaseResp';
 const isVoteRequest = ({ type }: Message): boolean => type === 'MsgVote' || type === 'MsgPreVote';
 
-/** What happens to the leader while a holder is cut off. `other` is the follower that it can still reach. */
-const disturbances: readonly ((leader: Machine, other: NodeId, target: Target) => void)[] = [
+/** Something that happens to the leader while a holder is cut off. `other` is a follower that it can still reach. */
+type Disturbance = (leader: Machine, other: NodeId, target: Target) => void;
+
+const disturbances: readonly Disturbance[] = [
   () => {},
+  (leader, other) => onReplica(leader, ({ raft }) => raft.stepDown(other)),
+  (leader, other) => onReplica(leader, (replica) => void replica.transferLeadership(other)),
+];
+
+/** These leave the cluster without a leader. */
+const departures: readonly Disturbance[] = [
   (leader) => restart(leader),
   (leader, _other, { world }) => {
     const { config } = leader;
@@ -124,8 +133,6 @@ const disturbances: readonly ((leader: Machine, other: NodeId, target: Target) =
     });
   },
   (leader) => onReplica(leader, ({ raft }) => raft.stepDown()),
-  (leader, other) => onReplica(leader, ({ raft }) => raft.stepDown(other)),
-  (leader, other) => onReplica(leader, (replica) => void replica.transferLeadership(other)),
 ];
 
 function restart(machine: Machine): void {
