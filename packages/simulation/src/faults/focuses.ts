@@ -18,7 +18,7 @@ type Size =
   | 'inputBytesMax';
 type Fixed = Partial<
   Record<Size, number> & Record<'awaitsLeader' | 'hasDiskEngine' | 'hasPolicies' | 'leaseReads', boolean>
->;
+> & { readonly leaselessMachines?: readonly string[] };
 
 export interface Focus {
   readonly workload: WorkloadKind;
@@ -48,7 +48,12 @@ const small = (entries: number): Fixed => ({
   ...{ hasDiskEngine: true, blockBytes: 256, checkpointBytes: 4_096, logSegmentBytes: 4_096, logKeepBytes: 4_096 },
 });
 const raft = { workload: 'reads', nodes: 3, seconds: 6, faultEveryMs: 700, fixed: quick(40) } as const;
-const leases = { nodes: 3, seconds: 6, faultEveryMs: 400, fixed: { ...quick(80), leaseReads: true } } as const;
+/** Every node has lease reads. The seeds of other focuses mix nodes with and without them. */
+const leases = {
+  ...raft,
+  faultEveryMs: 250,
+  fixed: { ...quick(80), leaseReads: true, leaselessMachines: [] },
+} as const;
 const moves = {
   faults: ['drain', 'delay'],
   faultEveryMs: 700,
@@ -120,9 +125,9 @@ const focuses: readonly Focus[] = [
     faults: ['stranded-holder', 'slow-disk'],
     someThresholds: ['replica.leaseUnappliedMax'],
   },
-  { ...leases, workload: 'reads', faults: ['stranded-holder', 'membership', 'lag'], faultEveryMs: 1_000 },
+  { ...leases, workload: 'reads', faults: ['stranded-holder', 'membership'], faultEveryMs: 500 },
   { ...leases, workload: 'reads', nodes: 5, seconds: 2, faults: ['stranded-holder', 'early-election'] },
-  { ...leases, workload: 'collections', proxies: 1, faults: ['delay', 'slow-disk'] },
+  { ...leases, workload: 'collections', proxies: 1, faults: ['delay', 'slow-disk'], faultEveryMs: 700 },
   {
     ...three,
     workload: 'population',

@@ -68,9 +68,8 @@ export const leaseFaults = {
     const { leader, running } = cluster;
     if (!profile.leaseReads || leader === undefined || network.interceptor !== undefined) return undefined;
     const followers = running.filter(({ machine }) => machine !== leader.machine);
-    const holders = followers.filter(({ node }) => node.replica.raft.save().core.heldLease.series !== null);
-    if (holders.length === 0 || followers.length < 2) return undefined;
-    const holder = nemesis.pick(holders);
+    if (followers.length < 2) return undefined;
+    const holder = nemesis.pick(followers);
     const other = nemesis.pick(followers.filter((each) => each !== holder));
     const [leaderId, holderId] = [leader.node.member.nodeId, holder.node.member.nodeId];
     const beginsAt = profile.faults.has('membership') && nemesis.chance(0.6) ? hasChange : isGrant;
@@ -104,7 +103,8 @@ export const leaseFaults = {
         );
       }
     });
-    scheduler.after(4 * FOLLOWER_LEASE_MS, () => isStranded || end());
+    onReplica(holder.machine, ({ raft }) => raft.useLease());
+    scheduler.after((beginsAt === isGrant ? 1 : 4) * FOLLOWER_LEASE_MS, () => isStranded || end());
     return undefined;
   },
 } satisfies Record<string, Fault>;

@@ -186,8 +186,9 @@ export function profileOf(seed: number, options: ProfileOptions = {}): Profile {
   const focus: Focus = isAimed ? { workload: options.workload ?? 'mix' } : focusOf(seed);
   const { workload } = focus;
   // Enlarge the cluster only for a mixed workload without the long `idle` fault. Other runs would cost too much CPU
-  // time.
-  const mayGrow = focus.nodes === 3 && isPreset(workload) && focus.faults?.includes('idle') !== true;
+  // time. Only the followers of three voters hold leases.
+  const staysSmall = focus.faults?.some((kind) => kind === 'idle' || kind === 'stranded-holder') === true;
+  const mayGrow = focus.nodes === 3 && isPreset(workload) && !staysSmall;
   const isEnlarged = mayGrow && new Random(seed, 'size').chance(ENLARGED_CHANCE);
   const nodes = options.nodes ?? (isEnlarged ? 5 : (focus.nodes ?? drawn));
   // `breadth` scales how many random faults and lowered thresholds are added to the seed's scenario. It is usually
