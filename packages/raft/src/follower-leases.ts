@@ -159,11 +159,6 @@ export class GrantedLeases {
     core.send('MsgLeaseResp', to, request.response);
   }
 
-  /** Whether a lease may limit the commit index, so that its end must be looked for. */
-  get hasHolders(): boolean {
-    return this.#ends.size > 0;
-  }
-
   /** The highest index that the leader may commit (rule 2). */
   commitLimit({ tracker }: LeaseCore): LogIndex {
     this.#removeEnded();

@@ -12,6 +12,8 @@ const ALLOWED_SHARE = 0.5;
 const EXCESS_MAX = 20;
 /** One entry adds at most this much, so that a single pause or restart does not make a follower slow. */
 const STEP_MAX = 12;
+/** Prompt entries take off at most 1 in this time, so that many of them do not hide regular pauses. */
+const RECOVERY_MS = 50;
 
 export interface Follower {
   /** The entry that is being timed, or 0. */
@@ -19,10 +21,14 @@ export interface Follower {
   appendedMs: number;
   /** When a quorum had the entry. */
   quorumMs: number | null;
+  /** When the follower acknowledged the previous timed entry. */
+  judgedMs: number;
   /** The running sum of the follower's delays beyond the allowed one, in multiples of that allowance. */
   excess: number;
   isSlow: boolean;
 }
+
+const untimed: Follower = { index: 0, appendedMs: 0, quorumMs: null, judgedMs: 0, excess: 0, isSlow: false };
 
 export class SlowFollowers {
   #followers = new Map<NodeId, Follower>();
@@ -35,9 +41,13 @@ export class SlowFollowers {
   onAppend(core: LeaseCore): void {
     if (!usesFollowerLeases(core)) return;
     for (const id of core.tracker.config.voters) {
-      const { index = 0, excess = 0, isSlow = false } = this.#followers.get(id) ?? {};
-      if (id === core.id || index !== 0) continue;
-      this.#followers.set(id, { index: core.log.lastIndex(), appendedMs: nowMs(core), quorumMs: null, excess, isSlow });
+      if (id === core.id) continue;
+      const follower = this.#followers.get(id) ?? { ...untimed };
+      if (follower.index !== 0) continue;
+      follower.index = core.log.lastIndex();
+      follower.appendedMs = nowMs(core);
+      follower.quorumMs = null;
+      this.#followers.set(id, follower);
     }
   }
 
@@ -68,8 +78,10 @@ export class SlowFollowers {
 function judge(follower: Follower, acknowledgedMs: number): void {
   const quorumMs = follower.quorumMs ?? acknowledgedMs;
   const allowedMs = ALLOWED_MS + ALLOWED_SHARE * (quorumMs - follower.appendedMs);
-  const step = Math.min((acknowledgedMs - quorumMs) / allowedMs - 1, STEP_MAX);
+  const stepMin = (follower.judgedMs - acknowledgedMs) / RECOVERY_MS;
+  const step = Math.min(Math.max((acknowledgedMs - quorumMs) / allowedMs - 1, stepMin), STEP_MAX);
   follower.index = 0;
+  follower.judgedMs = acknowledgedMs;
   follower.excess = Math.max(0, Math.min(follower.excess + step, EXCESS_MAX));
   follower.isSlow = follower.excess === EXCESS_MAX || (follower.isSlow && follower.excess > 0);
 }

@@ -61,7 +61,7 @@ function tickLeader(core: Core): void {
   core.heartbeatElapsed += 1;
   core.lease.tick();
   // A follower's lease may have ended, and no longer hold back the commit index.
-  if (core.grantedLeases.hasHolders && maybeCommit(core)) broadcastAppend(core);
+  if (maybeCommit(core)) broadcastAppend(core);
   if (core.electionElapsed >= core.config.electionTicks) {
     core.electionElapsed = 0;
     if (core.config.checkQuorum) stepLeader(core, createMessage('MsgCheckQuorum', core.id, { from: core.id }));

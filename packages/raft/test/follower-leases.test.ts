@@ -96,6 +96,16 @@ describe('follower leases', () => {
     assert.equal(raw(1).commitIndex, raw(1).lastIndex);
   });
 
+  it('release the commit index at the next tick, also if a vote request has noticed their end', () => {
+    ask(3);
+    cluster.isolate(3);
+    commits();
+    nowMs += LEASE_MS;
+    cluster.inject('MsgPreVote', 1, { from: 3, term: raw(1).term + 1 });
+    cluster.tick(1);
+    assert.equal(raw(1).commitIndex, raw(1).lastIndex);
+  });
+
   it('count from when the request was sent', () => {
     const grants = held('MsgLeaseResp', () => ask(3));
     nowMs += TRUSTED_MS - 1;
@@ -136,25 +146,35 @@ describe('follower leases', () => {
     assert.deepEqual([holds(3), raw(1).commitIndex], [false, raw(1).lastIndex]);
   });
 
-  it('are refused to a follower that keeps slowing writes, until it has recovered, but not after one pause', () => {
-    const write = (delayMs: number): void => {
+  describe('for a follower that delays writes', () => {
+    function write(delayMs: number, afterMs: number): void {
+      nowMs += afterMs;
       cluster.isDelivered = ({ to }) => to !== 3;
       commits();
       nowMs += delayMs;
       cluster.heal();
       cluster.tick(1);
       cluster.settle();
-    };
-    const isGranted = (): boolean => {
+    }
+
+    function isGranted(): boolean {
       nowMs += LEASE_MS;
       return ask(3);
-    };
-    write(5_000);
-    assert.equal(isGranted(), true);
-    for (let count = 0; count < 3; count += 1) write(20);
-    assert.deepEqual([isGranted(), ask(2)], [false, true]);
-    for (let count = 0; count < 20; count += 1) write(0);
-    assert.equal(isGranted(), true);
+    }
+
+    it('are refused until it has recovered, but not after one pause', () => {
+      write(5_000, 0);
+      assert.equal(isGranted(), true);
+      for (let count = 0; count < 3; count += 1) write(20, 1_000);
+      assert.deepEqual([isGranted(), ask(2)], [false, true]);
+      for (let count = 0; count < 20; count += 1) write(0, 100);
+      assert.equal(isGranted(), true);
+    });
+
+    it('are refused although it acknowledges many writes promptly between its pauses', () => {
+      for (let count = 0; count < 300; count += 1) write(count % 50 === 0 ? 60 : 0, 2);
+      assert.equal(isGranted(), false);
+    });
   });
 
   it('end when the holder votes', () => {

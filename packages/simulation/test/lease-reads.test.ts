@@ -84,6 +84,14 @@ describe('lease reads, in virtual time,', function () {
     });
   });
 
+  it('leave no ending out of the history, which depends on every key', async () => {
+    await begin();
+    await cluster.complete(cluster.requester(leader).store('login', {}, { user: 'ann' }));
+    await writeUnannounced('DEL', 'login');
+    const { items } = await cluster.complete(cluster.requester(follower).endedSessions('ann'));
+    assert.equal(items.length, 1);
+  });
+
   it('miss a key that has expired since the last entry', async () => {
     await begin({ cleanupIntervalMs: 0 });
     await cluster.complete(send(leader, 'SET', 'short', 'v', 'PX', '300'));
@@ -158,7 +166,7 @@ describe('lease reads, in virtual time,', function () {
     const longestMs = Math.max(...(await timeWrites(follower, 1_000)));
     assert.ok(longestMs < 15 && !holds(follower), `${longestMs} ms`);
     follower.diskHealth.syncMs = undefined;
-    await timeWrites(follower, 1_500);
+    await timeWrites(follower, 2_000);
     assert.ok(holds(follower));
   });
 });

@@ -1,5 +1,5 @@
 import type { Probe } from '@holdfast/http';
-import { describe, type Failure, type RequestError, responseTo, type Verdict } from '@holdfast/protocol';
+import { describe, type Failure, responseTo, type Verdict } from '@holdfast/protocol';
 import type { Health } from '@holdfast/redis';
 import type { Clock, Replica } from '@holdfast/replica';
 
@@ -28,14 +28,12 @@ export interface ReadinessPorts {
   readonly hasOthers: () => boolean;
 }
 
-/** A linearizable read. It needs no log entry, so it does not depend on free disk space. */
-export function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: number): Promise<void> {
-  const query = { type: 'get', id: 'holdfast:readiness-probe', stale: false } as const;
-  return responseTo<void>((target) => requests.submitQuery(query, timeoutMs, target, 0)).catch(
-    (error: RequestError) => {
-      if (error.code !== 'NOT_FOUND') throw error;
-    },
-  );
+/**
+ * Resolves once this node has applied every entry that is committed now. It reads no key, because under a lease that
+ * would wait only for the writes of that key. It needs no log entry, so it does not depend on free disk space.
+ */
+export async function readThrough({ requests }: Pick<Replica, 'requests'>, timeoutMs: number): Promise<void> {
+  await responseTo((target) => requests.submitQuery({ type: 'time' }, timeoutMs, target, 0));
 }
 
 /** Decides whether this node should get requests. Among other conditions, a test request must succeed within a second. */

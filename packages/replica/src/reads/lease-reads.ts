@@ -26,6 +26,7 @@ export interface LeaseReadsPorts extends Core, Pick<ReadRoundsPorts, 'appliedInd
 export class LeaseReads {
   readonly #ports: LeaseReadsPorts;
   #waiting: WaitingRead[] = [];
+  #closed: Failure | undefined;
 
   constructor(ports: LeaseReadsPorts) {
     this.#ports = ports;
@@ -74,10 +75,12 @@ export class LeaseReads {
 
   askLeader(read: WaitingRead): void {
     this.#ports.meters.confirmedReads += 1;
-    this.#ports.rounds.submit(read.leaseTerm === undefined ? read : { ...read, leaseTerm: undefined });
+    if (this.#closed !== undefined) read.target.fail(read.number, this.#closed);
+    else this.#ports.rounds.submit(read.leaseTerm === undefined ? read : { ...read, leaseTerm: undefined });
   }
 
   close(failure: Failure): void {
+    this.#closed = failure;
     for (const read of this.#waiting.splice(0)) read.target.fail(read.number, failure);
     this.#ports.rounds.close(failure);
   }
