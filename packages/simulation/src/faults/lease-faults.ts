@@ -77,6 +77,7 @@ export const leaseFaults = {
     const grantDelayMs = nemesis.pick([0, 0, nemesis.between(0, 1.5 * FOLLOWER_LEASE_MS)]);
     let isStranded = false;
     const strand = (): void => {
+      if (isStranded || world.hasHealed) return;
       isStranded = true;
       counts.strandedHolders += 1;
       if (grantDelayMs > 0 && nemesis.chance(0.3)) restart(holder.machine);
@@ -94,13 +95,14 @@ export const leaseFaults = {
         if (messages.every(({ type }) => type === 'MsgHeartbeat' && grantDelayMs > 0)) deliver();
         else if (hearsElections && messages.every(isVoteRequest)) deliver();
       } else if (!messages.some(beginsAt)) deliver();
-      else {
-        scheduler.after(beginsAt === isGrant ? grantDelayMs : 0, deliver);
-        // After a change, leave time for a grant that must not be given.
-        scheduler.after(
-          beginsAt === isGrant ? 0 : nemesis.between(0, 20),
-          () => isStranded || world.hasHealed || strand(),
-        );
+      else if (beginsAt === isGrant) {
+        scheduler.after(grantDelayMs, deliver);
+        scheduler.after(0, strand);
+      } else {
+        // The holder asks at once, and has time to receive a grant that the leader must not give yet.
+        deliver();
+        scheduler.after(0, () => onReplica(holder.machine, ({ raft }) => raft.useLease()));
+        scheduler.after(nemesis.between(0, 20), strand);
       }
     });
     onReplica(holder.machine, ({ raft }) => raft.useLease());
