@@ -4,6 +4,8 @@ import type { Fault } from './fault.ts';
 
 const HOUR_MS = 3_600_000;
 const jumpsMs = [-HOUR_MS, -5_000, -200, 200, 5_000, 2 * HOUR_MS, 365 * 24 * HOUR_MS];
+/** The slowest and the fastest clock with leases, which assume that none is more than 20% slower than another. */
+export const leaseDriftRates = [0.89, 1.11];
 /** How long a fault waits for the leader to record a wall clock jump in the log. A leader normally needs less. */
 const STEP_RECORDED_MS = 15_000;
 const wallClockFaults = ['clock-jump', 'crash-after-step', 'skewed-start'] as const;
@@ -90,8 +92,7 @@ export const clockFaults = {
   'clock-drift': (target) => {
     const { nemesis } = target.world.random;
     const machine = nemesis.pick(target.cluster.machines);
-    // Leases assume that no clock is more than 20% slower than another.
-    machine.clock.drift(nemesis.pick(target.world.profile.leaseReads ? [0.89, 1.11] : [0.5, 0.9, 1.1, 2]));
+    machine.clock.drift(nemesis.pick(target.world.profile.leaseReads ? leaseDriftRates : [0.5, 0.9, 1.1, 2]));
     return () => machine.clock.drift(1);
   },
 

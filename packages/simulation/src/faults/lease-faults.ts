@@ -2,6 +2,7 @@
 import { type Message, NONE, type NodeId } from '@holdfast/raft';
 import { electionTimeoutMs, FOLLOWER_LEASE_MS, type Replica } from '@holdfast/replica';
 import type { Machine } from '../cluster/machine.ts';
+import { leaseDriftRates } from './clock-faults.ts';
 import { hasChange, intercept } from './election-faults.ts';
 import type { Fault, Target } from './fault.ts';
 
@@ -75,12 +76,17 @@ export const leaseFaults = {
     const beginsAt = profile.faults.has('membership') && nemesis.chance(0.6) ? hasChange : isGrant;
     const hearsElections = nemesis.chance(0.4);
     const grantDelayMs = nemesis.pick([0, 0, nemesis.between(0, 1.5 * FOLLOWER_LEASE_MS)]);
+    if (profile.faults.has('clock-drift')) {
+      const clocks = [holder.machine.clock, leader.machine.clock];
+      for (const [at, clock] of clocks.entries()) clock.drift(leaseDriftRates[at] ?? 1);
+      scheduler.after(2 * FOLLOWER_LEASE_MS, () => clocks.map((clock) => clock.drift(1)));
+    }
     let isStranded = false;
     const strand = (): void => {
       if (isStranded || world.hasHealed) return;
       isStranded = true;
       counts.strandedHolders += 1;
-      if (grantDelayMs > 0 && nemesis.chance(0.3)) restart(holder.machine);
+      if (grantDelayMs > 0 && nemesis.chance(0.5)) restart(holder.machine);
       const isDeparture = nemesis.chance(0.5);
       const disturb = nemesis.pick(isDeparture ? departures : disturbances);
       leader.machine.incarnation?.enter(() => leader.node.replica.onUnreachable(holderId));
@@ -96,7 +102,12 @@ export const leaseFaults = {
         else if (hearsElections && messages.every(isVoteRequest)) deliver();
       } else if (!messages.some(beginsAt)) deliver();
       else if (beginsAt === isGrant) {
-        scheduler.after(grantDelayMs, deliver);
+        scheduler.after(grantDelayMs, () => {
+          deliver();
+          if (holder.machine.node === holder.node) return;
+          // A leader can answer a request of the holder's previous process on its new connection.
+          for (const grant of messages.filter(isGrant)) onReplica(holder.machine, ({ raft }) => raft.step(grant));
+        });
         scheduler.after(0, strand);
       } else {
         // The holder asks at once, and has time to receive a grant that the leader must not give yet.
