@@ -5,14 +5,14 @@
 import { type LeaseCore, usesFollowerLeases } from './follower-leases.ts';
 import type { LogIndex, NodeId } from './types.ts';
 
-/** On average, a follower may acknowledge an entry this much later than a quorum, plus this share of the quorum's time. */
+/** A follower may acknowledge an entry this much later than a quorum, plus this share of the quorum's time. */
 const ALLOWED_MS = 2;
 const ALLOWED_SHARE = 0.5;
 /** A follower is slow from when its `excess` reaches this value until it is 0 again. */
 const EXCESS_MAX = 20;
 /** One entry adds at most this much, so that a single pause or restart does not make a follower slow. */
 const STEP_MAX = 12;
-/** Prompt entries take off at most 1 in this time, so that many of them do not hide regular pauses. */
+/** A prompt entry takes off 1 for each such time since the previous entry, so that many of them do not hide regular pauses. */
 const RECOVERY_MS = 50;
 
 export interface Follower {
@@ -78,8 +78,8 @@ export class SlowFollowers {
 function judge(follower: Follower, acknowledgedMs: number): void {
   const quorumMs = follower.quorumMs ?? acknowledgedMs;
   const allowedMs = ALLOWED_MS + ALLOWED_SHARE * (quorumMs - follower.appendedMs);
-  const stepMin = (follower.judgedMs - acknowledgedMs) / RECOVERY_MS;
-  const step = Math.min(Math.max((acknowledgedMs - quorumMs) / allowedMs - 1, stepMin), STEP_MAX);
+  const delay = (acknowledgedMs - quorumMs) / allowedMs;
+  const step = delay > 1 ? Math.min(delay - 1, STEP_MAX) : (follower.judgedMs - acknowledgedMs) / RECOVERY_MS;
   follower.index = 0;
   follower.judgedMs = acknowledgedMs;
   follower.excess = Math.max(0, Math.min(follower.excess + step, EXCESS_MAX));

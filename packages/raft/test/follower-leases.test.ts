@@ -167,7 +167,7 @@ describe('follower leases', () => {
       assert.equal(isGranted(), true);
       for (let count = 0; count < 3; count += 1) write(20, 1_000);
       assert.deepEqual([isGranted(), ask(2)], [false, true]);
-      for (let count = 0; count < 20; count += 1) write(0, 100);
+      write(0, 1_000);
       assert.equal(isGranted(), true);
     });
 

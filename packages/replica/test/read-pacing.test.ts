@@ -17,6 +17,8 @@ function readOf(target: RecordingTarget, number: number, deadlineMs = 1e9): Wait
   return { query: { type: 'stats' }, deadlineMs, target, number };
 }
 
+const leases = { isCurrent: () => assert.fail(), count: () => assert.fail(), askLeader: () => assert.fail() };
+
 describe('the read pacer', () => {
   /** Sessions that are never cached, so that each lookup takes 8 ms. Returns the lookups of each turn. */
   function readAll(ids: readonly string[]): { readonly loads: number[]; readonly served: string[] } {
@@ -81,6 +83,7 @@ describe('views of single values', () => {
     const ports = { clock, notReady, machine: () => node.machine, pacer: new ReadPacer(clock, notReady) };
     const views = new ViewReads({
       ...ports,
+      leases,
       accesses: accesses as unknown as ReadCounter,
       announceStall: async () => {},
     });
@@ -116,6 +119,7 @@ describe('a view for the single reads of several clients', () => {
     const notReady = () => undefined;
     const pacer = new ReadPacer(clock, notReady);
     const views = new ViewReads({
+      leases,
       clock,
       notReady,
       machine: () => node.machine,
