@@ -1,8 +1,12 @@
 /** Runs the code of docs/using/nextjs.md and docs/using/tokens.md on a real node, with Auth.js's core and oidc-provider. */
 import assert from 'node:assert/strict';
 import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { decodeJwt, type JWTPayload, SignJWT, UnsecuredJWT } from 'jose';
+import { createClient } from 'redis';
+import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
 import { FIREFOX } from '../src/logins/browser.ts';
 import { auth, skipCSRFCheck } from '../src/recipes/auth-core.ts';
@@ -34,6 +38,8 @@ describe("the manual's recipes for Auth.js and tokens", () => {
       ...init,
       headers: { cookie: `${SESSION_COOKIE}=${cookie}`, 'content-type': 'application/json' },
     });
+
+  const usersOf = (...visitors: Visitor[]) => Promise.all(visitors.map((visitor) => visitor.user()));
 
   async function logIn(user: string): Promise<Login> {
     return (await recipes.authenticate((await recipes.logIn(user, FIREFOX)).access_token)) ?? assert.fail();
@@ -83,14 +89,33 @@ describe("the manual's recipes for Auth.js and tokens", () => {
     });
   }
 
+  for (const setup of ['jwt', 'linking', 'provider'] as const) {
+    it(`end a browser's earlier JWT when it signs in again, and no other device (${setup})`, async () => {
+      const visitor = await site.visitor(setup, `carl-${setup}`).signIn();
+      const other = await site.visitor(setup, `carl-${setup}`).signIn();
+      const thief = visitor.thief();
+      const user = (await thief.user()) ?? assert.fail();
+      await visitor.signIn();
+      assert.deepEqual(await usersOf(thief, visitor, other), [undefined, user, user]);
+      assert.equal((await recipes.logins.devices(user)).length, 2);
+    });
+  }
+
+  it("end a browser's earlier JWT when another user signs in", async () => {
+    const thief = (await site.visitor('jwt', 'cora').signIn()).thief();
+    const next = await thief.thief('curt').signIn();
+    assert.deepEqual(await usersOf(thief, next), [undefined, 'idp:curt']);
+  });
+
   for (const setup of ['linking', 'database'] as const) {
     it(`let no revoked cookie link a thief's account to its user (${setup})`, async () => {
       const visitor = await site.visitor(setup, `dora-${setup}`).signIn();
       const user = (await visitor.user()) ?? assert.fail();
-      assert.equal(await (await visitor.thief(`early-${setup}`).signIn()).user(), user);
-      const thief = visitor.thief(`late-${setup}`);
+      const linked = await visitor.thief(`early-${setup}`).signIn();
+      assert.equal(await linked.user(), user);
+      const thief = linked.thief(`late-${setup}`);
       await recipes.logins.endAll(user);
-      assert.equal(await visitor.user(), undefined);
+      assert.equal(await linked.user(), undefined);
       assert.notEqual((await (await thief.signIn()).user()) ?? user, user);
     });
   }
@@ -104,10 +129,11 @@ describe("the manual's recipes for Auth.js and tokens", () => {
 
   it("let no update of a session replace its JWT's user or secret", async () => {
     const visitor = await site.visitor('jwt', 'finn').signIn();
-    const body = JSON.stringify({ data: { sub: '', loginSecret: 'chosen' } });
+    const body = JSON.stringify({ data: { sub: '', loginSecret: 'chosen', isSignIn: true } });
     const request = requestOf(visitor, '/jwt/session', { method: 'POST', body });
     const response = await auth(request, { ...site.configs.jwt, skipCSRFCheck });
     assert.deepEqual(((await response.json()) as { user: unknown }).user, { id: 'idp:finn' });
+    assert.equal(await visitor.user(), 'idp:finn');
   });
 
   it('accept each kind of token only for its own purpose, and no malformed one', async () => {
@@ -165,20 +191,113 @@ describe("the manual's recipes for Auth.js and tokens", () => {
 
   describe('for back-channel logout', () => {
     const signIn = (account: string): Promise<Visitor> => site.visitor('provider', account).signIn();
-    const usersOf = (...visitors: Visitor[]) => Promise.all(visitors.map((visitor) => visitor.user()));
+    const now = (): number => Math.floor(Date.now() / 1_000);
+    const events = { 'http://schemas.openid.net/event/backchannel-logout': {} };
+    const sign = (claims: object, key = site.provider.privateKey): Promise<string> =>
+      new SignJWT({ iss: site.provider.origin, aud: 'shop', iat: now(), jti: crypto.randomUUID(), events, ...claims })
+        .setProtectedHeader({ alg: 'RS256', kid: 'first' })
+        .sign(key);
+    const logOut = async (claims: JWTPayload) => assert.equal(await site.postLogoutToken(await sign(claims)), 200);
+
+    /** Resolves to a function that checks the login. */
+    async function start(sub: string, sid: string | undefined, iat = now()): Promise<() => Promise<boolean>> {
+      const secret = await recipes.startLogin(`idp:${sub}`, { sub, sid, iat });
+      return () => recipes.logins.check(`idp:${sub}`, secret);
+    }
+
+    async function send<T>(...words: string[]): Promise<T> {
+      const redis = await createClient({ url: `redis://127.0.0.1:${node.redisPort}` }).connect();
+      return redis.sendCommand<T>(words).finally(() => redis.destroy());
+    }
 
     it('end the logins of one session by `sid`, but no later one at a replay', async () => {
       const [laptop, phone] = [await signIn('jana'), await signIn('jana')];
       const earlier = laptop.thief();
+      laptop.browser.cookies.delete(SESSION_COOKIE);
       await laptop.signIn();
       const { token, status } = await site.provider.logOut(laptop.browser, 'sid');
       assert.equal(status, 200);
       assert.deepEqual(await usersOf(laptop, earlier, phone), [undefined, undefined, 'idp:jana']);
 
       // Some providers give a later login the same sid.
-      const secret = await recipes.startLogin('idp:jana', String(decodeJwt(token).sid));
+      const sid = String(decodeJwt(token).sid);
+      const later = await start('jana', sid, now() + 1);
       assert.equal(await site.postLogoutToken(token), 200);
-      assert.equal(await recipes.logins.check('idp:jana', secret), true);
+      assert.equal(await later(), true);
+
+      for (let round = 0; round < 2; round += 1) {
+        await logOut({ sub: 'jana', sid });
+        assert.deepEqual([await later(), await phone.user()], [false, 'idp:jana']);
+      }
+    });
+
+    it('end by `sub` if the `sid` is unknown, as with database sessions or after FLUSHDB', async () => {
+      const bystander = await signIn('olga');
+      for (let round = 0; round < 2; round += 1) {
+        const secret = await recipes.logins.start('idp:nils');
+        await logOut({ sub: 'nils', sid: 'unrecorded' });
+        assert.equal(await recipes.logins.check('idp:nils', secret), false);
+      }
+      const visitor = await signIn('nora');
+      await send('FLUSHDB');
+      assert.equal(await visitor.user(), 'idp:nora');
+      assert.equal((await site.provider.logOut(visitor.browser, 'sid')).status, 200);
+      await logOut({ sid: 'unrecorded' });
+      assert.deepEqual(await usersOf(visitor, bystander), [undefined, 'idp:olga']);
+    });
+
+    it('store no secret', async () => {
+      const secret = await recipes.startLogin('idp:otto', { sub: 'otto', sid: 'read', iat: now() });
+      const members = await send<string[]>('SMEMBERS', 'shop:sid:read');
+      assert.equal(members.length, 1);
+      assert.ok(!members.join().includes(secret));
+    });
+
+    it('end a login whose logout has overtaken it, but none from another session or a later ID token', async () => {
+      const iat = now();
+      await logOut({ sid: 'overtaken', iat });
+      await logOut({ sub: 'pia', iat });
+      const ended = [await start('paul', 'overtaken', iat), await start('pia', undefined, iat - 1)];
+      const kept = [await start('paul', 'other', iat), await start('pia', undefined, iat + 1)];
+      assert.deepEqual(await Promise.all([...ended, ...kept].map((check) => check())), [false, false, true, true]);
+    });
+
+    it('end a login that races its logout', async () => {
+      for (let round = 0; round < 20; round += 1) {
+        const [sid, iat] = [`racing-${round}`, now()];
+        const [check] = await Promise.all([sleep(round).then(() => start('ria', sid, iat)), logOut({ sid })]);
+        assert.equal(await check(), false);
+      }
+    });
+
+    it('end a login that has a new secret, whether its logout comes before or after `addToSession`', async () => {
+      for (const sid of ['before', 'after']) {
+        const [user, claims] = ['idp:rolf', { sub: 'rolf', sid, iat: now() }];
+        const { secret } = await recipes.logins.endOthers(user, await recipes.startLogin(user, claims));
+        if (sid === 'before') await logOut(claims);
+        await recipes.addToSession(claims, { user, secret });
+        if (sid === 'after') await logOut(claims);
+        assert.equal(await recipes.logins.check(user, secret), false, sid);
+      }
+    });
+
+    it('connect only when called, and fail if the server never replies', async () => {
+      let connections = 0;
+      const silent = createServer((socket) => {
+        connections += 1;
+        socket.resume();
+      });
+      await once(silent.listen(0, '127.0.0.1'), 'listening');
+      try {
+        const url = `redis://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+        await using other = await startSite(join(cluster.directory, 'silent'), url);
+        assert.equal(await other.postLogoutToken(''), 400);
+        assert.equal(connections, 0);
+        const added = other.recipes.addToSession({ sub: 'sam', sid: 'silent', iat: now() }, await logIn('sam'));
+        await assert.rejects(added, { name: 'LoginsError', status: 503 });
+      } finally {
+        silent.close();
+      }
     });
 
     it('end all logins by `sub`, but no later one at a replay', async () => {
@@ -187,6 +306,7 @@ describe("the manual's recipes for Auth.js and tokens", () => {
       assert.deepEqual([status, decodeJwt(token).sid], [200, undefined]);
       assert.deepEqual(await usersOf(laptop, phone, bystander), [undefined, undefined, 'idp:lea']);
 
+      await until('a new ID token is later than the logout', () => now() > Number(decodeJwt(token).iat));
       await laptop.signIn();
       assert.equal(await site.postLogoutToken(token), 200);
       assert.equal(await laptop.user(), 'idp:kim');
@@ -194,23 +314,20 @@ describe("the manual's recipes for Auth.js and tokens", () => {
 
     it('end nothing for a forged, foreign, old or incomplete token', async () => {
       const visitor = await signIn('mia');
-      const iat = Math.floor(Date.now() / 1_000);
-      const events = { 'http://schemas.openid.net/event/backchannel-logout': {} };
+      const iat = now();
       const claims: JWTPayload = { iss: site.provider.origin, aud: 'shop', sub: 'mia', iat, jti: 'once', events };
-      const sign = (changes: object, key = site.provider.privateKey) =>
-        new SignJWT({ ...claims, ...changes }).setProtectedHeader({ alg: 'RS256', kid: 'first' }).sign(key);
       const wrong = [{ iss: 'https://other.example' }, { aud: 'other' }, { nonce: 'n' }, { events: {} }];
       const untimely = [{ iat: iat - 400 }, { iat: iat + 400 }, { exp: iat - 100 }];
       const missing = ['sub', 'iat', 'jti', 'events'].map((name) => ({ [name]: undefined }));
       const tokens = await Promise.all([
-        ...[...wrong, ...untimely, ...missing].map((changes) => sign(changes)),
-        sign({}, generateKeyPairSync('rsa', { modulusLength: 2_048 }).privateKey),
+        ...[...wrong, ...untimely, ...missing].map((changes) => sign({ ...claims, ...changes })),
+        sign(claims, generateKeyPairSync('rsa', { modulusLength: 2_048 }).privateKey),
         new UnsecuredJWT(claims).encode(),
         '',
       ]);
       for (const token of tokens) assert.equal(await site.postLogoutToken(token), 400, token);
       assert.equal(await visitor.user(), 'idp:mia');
-      assert.equal(await site.postLogoutToken(await sign({})), 200);
+      assert.equal(await site.postLogoutToken(await sign(claims)), 200);
       assert.equal(await visitor.user(), undefined);
     });
   });

@@ -17,6 +17,13 @@ interface Tokens {
   readonly refresh_token: string;
 }
 
+/** Of an ID token. */
+interface Claims {
+  readonly sub: string;
+  readonly sid: string | undefined;
+  readonly iat: number;
+}
+
 type WithLogins = (config: AuthConfig) => AuthConfig;
 
 /** The exports of docs/using/tokens.md, and those of docs/using/nextjs.md. */
@@ -34,7 +41,8 @@ export interface Recipes extends AsyncDisposable {
   listDevices(caller: Login): Promise<Device[]>;
   endDevice(caller: Login, id: string): Promise<unknown>;
   endOtherDevices(caller: Login): Promise<Tokens>;
-  startLogin(user: string, sid: string | undefined): Promise<string>;
+  startLogin(user: string, claims: Claims): Promise<string>;
+  addToSession(claims: Claims, login: Login): Promise<void>;
   backChannelLogout(request: Request, userOf: (sub: string) => string): Promise<Response>;
   readonly logins: LoginsApi;
 }
@@ -53,7 +61,6 @@ const standIns: Readonly<Record<string, string>> = {
 
 const index = `
   import { logins } from './lib/logins.js';
-  import { redis } from './lib/oidc-logout.js';
   export { logins };
   export { withLogins as withJwts } from './lib/auth-logins.js';
   export { withLogins as withDatabase } from './lib/auth-adapter.js';
@@ -63,10 +70,7 @@ const index = `
   export * from './lib/api-tokens.js';
   export * from './lib/devices.js';
   export * from './lib/oidc-logout.js';
-  export async function close() {
-    redis.destroy();
-    await logins.close();
-  }`;
+  export const close = () => logins.close();`;
 
 async function editedForProvider(code: string): Promise<string> {
   const page = await readFile(new URL('../../../docs/using/tokens.md', import.meta.url), 'utf8');
@@ -79,7 +83,6 @@ async function editedForProvider(code: string): Promise<string> {
 export async function loadRecipes(directory: string, variables: Readonly<Record<string, string>>): Promise<Recipes> {
   const files = { ...(await filesOf('docs/using/nextjs.md')), ...(await filesOf('docs/using/tokens.md')) };
   files['lib/auth-provider.js'] = await editedForProvider(files['lib/auth-logins.js'] ?? assert.fail());
-  files['lib/oidc-logout.js'] += 'export { redis };';
   const env = JSON.stringify({ JWT_KEY: randomBytes(32).toString('hex'), ...variables });
   const resolved = (_: string, name: string): string => `from '${import.meta.resolve(standIns[name] ?? name)}'`;
   for (const [name, code] of Object.entries({ ...files, 'index.js': index })) {

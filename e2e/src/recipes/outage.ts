@@ -13,6 +13,7 @@ export async function checkOutage(site: Site, inOutage: (during: () => Promise<v
   const signIn = (account: string) => Promise.all(setups.map((setup) => site.visitor(setup, account + setup).signIn()));
   const [staying, leaving] = [await signIn('staying-'), await signIn('leaving-')];
   const users = await Promise.all(staying.map((visitor) => visitor.user()));
+  const returning = await site.visitor('jwt', 'returning').signIn();
   const fromProvider = await site.visitor('provider', 'retried').signIn();
   const tokens = await recipes.logIn('patient');
   const login = (await recipes.authenticate(tokens.access_token)) ?? assert.fail();
@@ -27,7 +28,8 @@ export async function checkOutage(site: Site, inOutage: (during: () => Promise<v
     const replies = [
       ...staying.map((visitor) => visitor.get('session')),
       ...leaving.map((visitor) => visitor.post('signout')),
-      ...setups.map((setup) => site.visitor(setup, `new-${setup}`).trySignIn()),
+      ...[...setups, 'provider' as const].map((setup) => site.visitor(setup, `new-${setup}`).trySignIn()),
+      returning.trySignIn(),
     ];
     const calls = [
       recipes.currentLogin(request),
@@ -39,6 +41,7 @@ export async function checkOutage(site: Site, inOutage: (during: () => Promise<v
       recipes.listDevices(login),
       recipes.endDevice(doomed, `d${'0'.repeat(31)}`),
       recipes.endOtherDevices(doomed),
+      recipes.addToSession({ sub: 'patient', sid: 'patient', iat: 0 }, login),
     ];
     await Promise.all([
       ...replies.map(async (reply) => {
@@ -57,6 +60,7 @@ export async function checkOutage(site: Site, inOutage: (during: () => Promise<v
   await until('the retried logout succeeds', async () => (await site.postLogoutToken(logoutToken)) === 200, 60_000);
   assert.equal(await fromProvider.user(), undefined);
   assert.deepEqual(await Promise.all(staying.map((visitor) => visitor.user())), users);
+  assert.equal(await returning.user(), 'idp:returning');
   assert.ok(await recipes.refresh(tokens.refresh_token));
   assert.ok(await recipes.authenticateToken(apiToken));
   for (const visitor of leaving) {
