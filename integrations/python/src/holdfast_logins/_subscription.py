@@ -12,8 +12,6 @@ from redis.retry import Retry
 
 from ._server import Words, connect_like, decoded, explained
 
-# After this silence, the connection is replaced.
-SILENCE_S = 2
 BATCH = 100
 
 
@@ -23,7 +21,7 @@ class Subscription:
     reads. It never reconnects, because it would lose its tracking.
     """
 
-    def __init__(self, client: Any) -> None:
+    def __init__(self, client: Any, silence_s: float) -> None:
         with explained():
             node = client if isinstance(client, Redis) else client.get_redis_connection(client.get_random_node())
         options = {
@@ -31,8 +29,8 @@ class Subscription:
             # Some releases of hiredis cannot read pushes, and a cluster client's hook would select it.
             "parser_class": _RESP3Parser,
             "redis_connect_func": None,
-            "socket_timeout": SILENCE_S,
-            "socket_connect_timeout": SILENCE_S,
+            "socket_timeout": silence_s,
+            "socket_connect_timeout": silence_s,
             "retry": Retry(NoBackoff(), 0),
             "health_check_interval": 0,
         }

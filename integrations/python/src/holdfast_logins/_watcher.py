@@ -11,16 +11,20 @@ from dataclasses import dataclass
 from inspect import isawaitable
 from threading import Lock, Thread
 
-from redis import Redis
+from redis import Redis, exceptions
 
 from ._memory import MemoryRecords
 from ._records import Caller
-from ._server import ServerRecords
+from ._server import TIMEOUT_S, ServerRecords
 from ._subscription import Subscription
 
 logger = logging.getLogger("holdfast_logins")
 
 POLL_S = 0.1
+# A connection is replaced after this long without a reply. The time then doubles, so that a slow server is still heard.
+SILENCE_S = 2
+# A connection that has lasted this long passes the shortest time on to the next one.
+HEALTHY_S = 60
 CALLBACK_FAILED = "The callback for the end of a login failed."
 
 Callback = Callable[[], object]
@@ -122,10 +126,11 @@ class Watcher:
             return self._thread is not None
 
     def _run(self) -> None:
-        has_warned = False
+        has_warned, silence_s = False, SILENCE_S
         while self._goes_on():
+            began = time.monotonic()
             try:
-                with closing(self._connect()) as source:
+                with closing(self._connect(silence_s)) as source:
                     source.open(self._prefixes)
                     while self._watches:
                         self._poll(source)
@@ -136,11 +141,15 @@ class Watcher:
                 if not has_warned:
                     logger.warning("Cannot watch for ended logins, and will keep trying: %s", error)
                 has_warned = True
+                if time.monotonic() - began > HEALTHY_S:
+                    silence_s = SILENCE_S
+                elif isinstance(error.__cause__, exceptions.TimeoutError):
+                    silence_s = min(2 * silence_s, TIMEOUT_S)
                 time.sleep(POLL_S)
 
-    def _connect(self) -> Subscription | _Polling:
+    def _connect(self, silence_s: float) -> Subscription | _Polling:
         records = self._records
-        return Subscription(records.client) if isinstance(records, ServerRecords) else _Polling(records)
+        return Subscription(records.client, silence_s) if isinstance(records, ServerRecords) else _Polling(records)
 
     def _poll(self, source: Subscription | _Polling) -> None:
         changed = source.changes()
