@@ -39,10 +39,19 @@ function firstCommand(input: string): { readonly words: Command; readonly length
   return { words: words.with(0, words[0]?.toUpperCase() ?? ''), length: at };
 }
 
+function replaceReply(far: Socket, near: Socket, reply: string): void {
+  far.unpipe(near);
+  far.resume().once('data', () => {
+    near.write(reply);
+    far.pipe(near);
+  });
+}
+
 /** Stands between the packages and their proxies. It shows a case the commands for its own users, and can fail them. */
 export class Tap implements Disposable {
   readonly #watchers = new Set<Watcher>();
   readonly #closers: (() => void)[] = [];
+  #loss: { readonly name: string; readonly error: string } | undefined;
 
   /** Resolves to an address that leads to the proxy. */
   async listen(host: string, port: number): Promise<string> {
@@ -56,6 +65,11 @@ export class Tap implements Disposable {
     const watcher = { matches, replacement, commands: [] };
     this.#watchers.add(watcher);
     return { commands: watcher.commands, [Symbol.dispose]: () => this.#watchers.delete(watcher) };
+  }
+
+  /** The next command with this name runs, but its sender gets the error. It must be the only one in flight on its connection. */
+  loseReply(name: string, error: string): void {
+    this.#loss = { name, error };
   }
 
   [Symbol.dispose](): void {
@@ -78,6 +92,10 @@ export class Tap implements Disposable {
         const { words, length } = command;
         const watchers = [...this.#watchers].filter(({ matches }) => matches(words));
         for (const { commands } of watchers) commands.push(words);
+        if (this.#loss !== undefined && this.#loss.name === words[0]) {
+          replaceReply(far, near, `-${this.#loss.error}\r\n`);
+          this.#loss = undefined;
+        }
         const name = watchers.find(({ replacement }) => replacement)?.replacement?.(words[0] ?? '');
         output += name === undefined ? input.slice(0, length) : `*1\r\n$${name.length}\r\n${name}\r\n`;
         input = input.slice(length);

@@ -97,6 +97,9 @@ export class Application {
         browser.session = { ...browser.session, state: result ?? assert.fail('the driver returned no state') };
         return true;
       }
+      case 'lose':
+        this.#stage.tap.loseReply(first, rest.join(' '));
+        return true;
       case 'fail':
       case 'unknown':
         this.#fault = { command: first, replacement: name === 'fail' ? failing : unknown };

@@ -20,6 +20,8 @@ final class Records
     /** Allows for a record's last access being recorded late, and for clocks that differ. */
     private const ACCESS_DELAY_MS = 300_000;
     private const TRANSITION_BATCH = 100;
+    /** After these replies, a record may have its new key, whose secret an error would lose. */
+    private const MAY_BE_RENAMED = '/outcome unknown|repeat the command/';
 
     private readonly Closure|int|null $limit;
     private readonly ?int $lifetime;
@@ -177,8 +179,12 @@ final class Records
         foreach ($moves as [$records, $old, $new]) {
             array_push($options, 'RENAME', $records->key($old), $records->key($new));
         }
-
-        return $this->sendAs($callers, 'SESSION.ENDOTHERS', $user->id, ...$options, ...['REASON', $reason]);
+        $send = fn () => $this->sendAs($callers, 'SESSION.ENDOTHERS', $user->id, ...$options, ...['REASON', $reason]);
+        try {
+            return $send();
+        } catch (LoginsException $error) {
+            return preg_match(self::MAY_BE_RENAMED, $error->getMessage()) ? $send() : throw $error;
+        }
     }
 
     public function endAll(User|string $user, ?Login $except = null, string $reason = Reason::APPLICATION): int

@@ -6,6 +6,8 @@ module Holdfast
     class Server
       # Longer than a proxy waits for a leader, so that a failover is a delay and no error.
       TIMEOUT_S = 10
+      # After these replies, a record may have its new key, whose secret an error would lose.
+      MAY_BE_RENAMED = /outcome unknown|repeat the command/
       # By name, because each version and kind of client defines only some of them.
       NETWORK_ERRORS = %w[Redis::BaseConnectionError Redis::Cluster::InitialSetupError Redis::Cluster::NodeMightBeDown
                           RedisClient::ConnectionError RedisClient::Cluster::InitialSetupError
@@ -52,6 +54,8 @@ module Holdfast
       def end_others(user, prefixes, callers, renames, reason)
         options = [*scope(prefixes, callers), *repeated('RENAME', renames), *option('REASON', reason)]
         call('SESSION.ENDOTHERS', user, *options)
+      rescue ServerError => e
+        MAY_BE_RENAMED.match?(e.message) ? call('SESSION.ENDOTHERS', user, *options) : raise
       end
 
       def inspect = "#<#{self.class}>"

@@ -25,6 +25,8 @@ import org.springframework.boot.json.JsonWriter;
  */
 final class Records {
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\uFFFD]");
+  /** After these replies, a record may have its new key, whose secret an error would lose. */
+  private static final Pattern MAY_BE_RENAMED = Pattern.compile("outcome unknown|repeat the command");
   private static final int HEADER_LENGTH_MAX = 256;
   /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
   private static final long TTL_MS_PER_S = 1_020;
@@ -157,7 +159,7 @@ final class Records {
           words.addAll(List.of("RENAME", entry.key(), targets.next().key()));
         }
       }
-      count += number(callers.isEmpty() ? "SESSION.DELUSER" : "SESSION.ENDOTHERS", words);
+      count += callers.isEmpty() ? number("SESSION.DELUSER", words) : endOthers(words);
     }
     return listed == null ? count : listed.stream().filter(one -> !one.isCurrent()).mapToLong(Device::count).sum();
   }
@@ -207,6 +209,15 @@ final class Records {
   private List<String> callerOptions(List<Login> callers) {
     var entries = callers.stream().flatMap(login -> entriesOf(login).stream());
     return entries.flatMap(entry -> Stream.of("CALLER", entry.key(), entry.owner().user())).toList();
+  }
+
+  private long endOthers(List<String> words) {
+    try {
+      return number("SESSION.ENDOTHERS", words);
+    } catch (LoginsException error) {
+      if (!MAY_BE_RENAMED.matcher(error.getMessage()).find()) throw error;
+      return number("SESSION.ENDOTHERS", words);
+    }
   }
 
   private long endRow(Owner owner, List<Login> callers, String id) {
