@@ -54,6 +54,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'node.slowRecoveredAfterMs': SLOW_LEADERS,
   'node.slowHandOversMax': SLOW_LEADERS,
   'node.slowWaitMs': { workload: 'reads', faults: ['slow-links'] },
+  'replica.leaseUnappliedMax': { workload: 'reads', leaseReads: true },
   'replica.readRetryMs': { workload: 'reads', faults: ['delay'] },
   'redis.scriptMs': { workload: 'strings', nodes: 1 },
   'redis.localNoticeMs': { workload: 'strings', nodes: 1 },
