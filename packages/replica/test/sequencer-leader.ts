@@ -13,7 +13,7 @@ import {
   stampTime,
   storeCommand,
 } from '@holdfast/protocol';
-import type { Message } from '@holdfast/raft';
+import type { Entry, Message } from '@holdfast/raft';
 import { SessionMachine } from '@holdfast/sessions';
 import { checksum, openEngine } from '@holdfast/storage';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
@@ -64,7 +64,9 @@ export async function newLeader(version = 4) {
   assert.equal(machine.version, version);
   const log: Uint8Array[] = [];
   const warnings: string[] = [];
-  const raft = { isLeader: true, term: 1, lastIndex: machine.appliedIndex };
+  const entries = new Map<number, Entry>();
+  const entriesFrom = (index: number): Entry[] => [entries.get(index) ?? []].flat();
+  const raft = { isLeader: true, term: 1, lastIndex: machine.appliedIndex, entriesFrom };
   const controls = {
     isReady: true,
     isLogFull: false,
@@ -82,6 +84,7 @@ export async function newLeader(version = 4) {
     stampTime(payload, nowMs);
     raft.lastIndex += 1;
     log.push(payload);
+    entries.set(raft.lastIndex, { term: raft.term, index: raft.lastIndex, type: 'EntryNormal', data: payload });
     return true;
   };
   const executor: Executor = (input, view) => {
