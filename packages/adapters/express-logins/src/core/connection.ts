@@ -9,8 +9,14 @@ export interface RedisClient {
 /** Sends one command, and resolves to its reply. */
 export type Send = (...words: string[]) => Promise<unknown>;
 
-/** Sends a command once. It must not send it after the signal has fired. */
-type Attempt = (words: string[], signal: AbortSignal) => Promise<unknown>;
+/** Stands in for an AbortSignal, which costs more than the rest of a command. */
+interface Timeout {
+  hasPassed: boolean;
+  onPassed: (() => void) | undefined;
+}
+
+/** Sends a command once. It must not send it after the timeout has passed. */
+type Attempt = (words: string[], timeout: Timeout) => Promise<unknown>;
 
 /** Outlasts the proxy's timeout. */
 const TIMEOUT_MS = 10_000;
@@ -36,9 +42,11 @@ export function sendThrough(redisClient: RedisClient): Send {
 
 function throughNodeRedis(client: NodeRedis): Attempt {
   const isCluster = 'getSlotMaster' in client || 'masters' in client;
-  return (words, signal) => {
+  return (words, timeout) => {
+    const abort = new AbortController();
+    timeout.onPassed = () => abort.abort();
     // node-redis 4 names the option `signal`.
-    const options = { abortSignal: signal, signal };
+    const options = { abortSignal: abort.signal, signal: abort.signal };
     return isCluster ? client.sendCommand(words[1], false, words, options) : client.sendCommand(words, options);
   };
 }
@@ -49,7 +57,7 @@ function throughIoRedis(client: IoRedis): Attempt {
   if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
   /** Fails with the client's next error. All waiting commands share it. */
   let ready: Promise<unknown> | undefined;
-  return async (words, signal) => {
+  return async (words, timeout) => {
     // This is the state of a client with `lazyConnect`.
     if (client.status === 'wait') await client.connect();
     if (client.status !== 'ready' && client.status !== 'end') {
@@ -57,7 +65,7 @@ function throughIoRedis(client: IoRedis): Attempt {
         ready = undefined;
       });
       await ready;
-      signal.throwIfAborted();
+      if (timeout.hasPassed) return undefined;
     }
     return client.call(...words);
   };
@@ -76,12 +84,12 @@ export function sendTo(url: string, closed?: AbortSignal): Send {
 function connecting(url: string, closed: AbortSignal | undefined): Send {
   let connection: OwnConnection | undefined;
   closed?.addEventListener('abort', () => connection?.close());
-  return guarded((words, signal) => {
+  return guarded((words, timeout) => {
     closed?.throwIfAborted();
     if (!connection?.isUsable) connection = new OwnConnection(url);
     const used = connection;
     // A connection that a firewall or a dead host has silenced reports no error, while a new one may work.
-    signal.addEventListener('abort', () => used.close());
+    timeout.onPassed = () => used.close();
     return used.send(words);
   });
 }
@@ -149,15 +157,21 @@ async function nodeRedis() {
 function guarded(attempt: Attempt): Send {
   return (...words) =>
     new Promise((resolve, reject) => {
-      const timeout = new AbortController();
+      const timeout: Timeout = { hasPassed: false, onPassed: undefined };
       const timer = setTimeout(() => {
         reject(unavailable(`no reply within ${TIMEOUT_MS / 1_000} s. Check the URL, the proxy and its nodes.`));
-        timeout.abort();
+        timeout.hasPassed = true;
+        timeout.onPassed?.();
       }, TIMEOUT_MS);
-      const send = async () => attempt(words, timeout.signal);
-      send()
-        .catch((error) => (isNetworkFailure(error) && !timeout.signal.aborted ? send() : Promise.reject(error)))
-        .then(resolve, (error) => reject(explained(error)))
-        .then(() => clearTimeout(timer));
+      const send = async (mayRepeat: boolean): Promise<void> => {
+        try {
+          resolve(await attempt(words, timeout));
+        } catch (error) {
+          if (mayRepeat && isNetworkFailure(error) && !timeout.hasPassed) return send(false);
+          reject(explained(error));
+        }
+        clearTimeout(timer);
+      };
+      void send(true);
     });
 }

@@ -51,14 +51,21 @@ const isToken = ({ secret = '' }: Login): boolean => secret.startsWith(TOKEN_MAR
 const withMargin = (ttlMs: number): string => `${Math.ceil(ttlMs * TTL_MARGIN)}`;
 
 /** Node.js decodes a header as Latin-1, but browsers send UTF-8. */
-function cleaned(header: string | null | undefined): string {
-  const text = Buffer.from((header ?? '').slice(0, 4 * HEADER_LENGTH_MAX), 'latin1').toString();
+function cleaned(given: string | null | undefined): string {
+  const header = given ?? '';
+  if (/^[ -~]*$/.test(header)) return header.slice(0, HEADER_LENGTH_MAX);
+  const text = Buffer.from(header.slice(0, 4 * HEADER_LENGTH_MAX), 'latin1').toString();
   return [...text.replaceAll(/[\p{Cc}\ufffd]/gu, '')].slice(0, HEADER_LENGTH_MAX).join('');
 }
 
+/** A page needs its login's ID several times. */
+const ids = new WeakMap<Login, string>();
+
 export function idOf(login: Login): string {
   const letter = login.secret === undefined ? 't' : isToken(login) ? 'k' : login.isImpersonation ? 'i' : 'd';
-  return letter + hash('sha256', login.secret ?? login.user).slice(0, 31);
+  const id = ids.get(login) ?? letter + hash('sha256', login.secret ?? login.user).slice(0, 31);
+  ids.set(login, id);
+  return id;
 }
 
 function senderFor({ url = '', client, log = console.warn }: Options, closed: AbortSignal, hasSessions: boolean): Send {
