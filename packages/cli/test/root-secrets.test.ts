@@ -1,9 +1,10 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatToken } from '@holdfast/protocol';
 import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory.ts';
+import { until } from '../../../test-kit/src/waiting.ts';
 import { RootSecrets } from '../src/start/root-secrets.ts';
 import { readRootSecrets } from '../src/token-file.ts';
 
@@ -40,6 +41,23 @@ describe('reloading the token file', () => {
     renameSync(`${file}.next`, file);
     await settle();
     assert.deepEqual([changes, warnings], [[['two\nlines', 'new'], ['new']], []]);
+  });
+
+  it('notices a new file, and a swapped link', async () => {
+    const stopped = new AbortController();
+    const current = (): string => secrets.current.map((one) => new TextDecoder().decode(one)).join();
+    void secrets.follow(stopped.signal, () => {});
+    try {
+      write(`${file}.next`, 'new');
+      await until('the next secret is read', async () => current() === 'two\nlines,new');
+      write(join(directory, 'target'), 'new');
+      symlinkSync('target', join(directory, 'link'));
+      renameSync(join(directory, 'link'), file);
+      await until('the swap is noticed', async () => current() === 'new');
+    } finally {
+      stopped.abort();
+      for (const path of [file, `${file}.next`]) rmSync(path);
+    }
   });
 
   it('keeps the secret and warns once when the file is empty, a client token, or missing', async () => {

@@ -1,3 +1,4 @@
+import { unwatchFile, watchFile } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
@@ -8,6 +9,8 @@ import type { NodeSettings } from '../io.ts';
 import { likelyMistake, readRootSecrets, type Secrets } from '../token-file.ts';
 
 const POLL_MS = 500;
+/** Files whose attributes have not changed are still read this often, because a network file system caches attributes. */
+const UNCHANGED_POLL_MS = 10_000;
 
 /** Undefined for a node without a token file. */
 export function rootSecretsOf(
@@ -41,7 +44,18 @@ export class RootSecrets {
   async follow(signal: AbortSignal, onReload: (reload: SecretsReload) => void): Promise<void> {
     // Poll only a regular file, because a pipe can be read only once.
     if ((await stat(this.#path).catch(() => undefined))?.isFile() === false) return;
-    while (await setTimeout(POLL_MS, true, { signal, ref: false }).catch(() => false)) await this.poll(onReload);
+    const paths = [this.#path, `${this.#path}.next`];
+    let changed = new AbortController();
+    const onChange = (): void => changed.abort();
+    for (const path of paths) watchFile(path, { interval: POLL_MS, persistent: false }, onChange);
+    while (!signal.aborted) {
+      changed = new AbortController();
+      await this.poll(onReload);
+      if (isDeepStrictEqual(this.#seen, this.current) && isDeepStrictEqual(this.#reported, this.current))
+        await setTimeout(UNCHANGED_POLL_MS, true, { signal: changed.signal, ref: false }).catch(() => {});
+      else await setTimeout(POLL_MS, true, { ref: false });
+    }
+    for (const path of paths) unwatchFile(path, onChange);
   }
 
   /** Reports a change only after two polls read the same contents, because one poll may catch a half-written file. */
