@@ -18,6 +18,8 @@ const createGossipsub = gossipsub({
   fallbackToFloodsub: false,
   // Messages are small and rare, so send them to all peers instead of only along the mesh.
   floodPublish: true,
+  // Every peer forwards a copy. Recognize copies of a verified message without verifying them again.
+  fastMsgIdFn: ({ signature = new Uint8Array(0) }) => Buffer.from(signature).toString('latin1'),
   maxInboundDataLength: GOSSIP_BYTES_MAX,
   maxOutboundBufferSize: 1_048_576,
   // Turn off the penalty for peers that share an IP address. It would silence nodes on one host or behind a gateway.
