@@ -298,7 +298,7 @@ export class RawNode {
   }
 
   #local(type: Message['type'], fields: Partial<Message> = {}): void {
-    step(this.#core, createMessage(type, this.id, { ...fields, from: this.id }));
+    step(this.#core, createMessage(type, this.id, fields, this.id));
   }
 
   #hasNewHardState(): boolean {
