@@ -63,7 +63,8 @@ export class RedisProxy {
       route: () => new Relay(context, upstreams, messages),
       resources,
       clock,
-      soon,
+      // A proxy's replies leave on the next tick, so recording them needs no further turn of the event loop.
+      soon: (run) => process.nextTick(run),
       randomBytes,
       meter: meters.requests,
       log,

@@ -216,7 +216,7 @@ export class RedisListener {
   /** Defers the flush to the next tick, so that the ready replies leave in one write. */
   readonly #flushSoon = (connection: RespConnection): void => {
     if (this.#flushing.length === 0) process.nextTick(this.#flush);
-    this.#flushing.push(connection);
+    if (this.#flushing.at(-1) !== connection) this.#flushing.push(connection);
   };
 
   readonly #flush = (): void => {

@@ -61,21 +61,21 @@ export class SessionQueue {
     const hold = this.#pipeline.hold();
     const related = [this.#lastOnKey.get(id), this.#lastOfUser.get(user)];
     if (overlaps && overlappingCreations.isReachedBy(this.#overlapping.length)) related.push(this.#overlapping.shift());
-    const done: Done = this.#run(call, hold, related, overlaps ? this.#beforeSeries : this.#all)
-      .catch((error) => replyErrorOf(error, false))
-      .then((reply) => {
-        if (this.#lastOnKey.get(id) === done) this.#lastOnKey.delete(id);
-        if (this.#lastOfUser.get(user) === done) this.#lastOfUser.delete(user);
-        call.settle(reply);
-      });
+    const settle = (reply: Reply): void => {
+      if (this.#lastOnKey.get(id) === done) this.#lastOnKey.delete(id);
+      if (this.#lastOfUser.get(user) === done) this.#lastOfUser.delete(user);
+      call.settle(reply);
+    };
+    const running = this.#run(call, hold, related, overlaps ? this.#beforeSeries : this.#all);
+    const done: Promise<void> = running.then(settle, (error) => settle(replyErrorOf(error, false)));
     this.#lastOnKey.set(id, done);
     if (user !== undefined) this.#lastOfUser.set(user, done);
-    this.#all = Promise.resolve(this.#all)
-      .then(() => done)
-      .then(() => {
-        this.#pipeline.release(hold);
-        this.#wake();
-      });
+    const all: Promise<void> = (this.#all?.then(() => done) ?? done).then(() => {
+      if (this.#all === all) this.#all = undefined;
+      this.#pipeline.release(hold);
+      this.#wake();
+    });
+    this.#all = all;
     if (overlaps) this.#overlapping.push(done);
   }
 
