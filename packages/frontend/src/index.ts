@@ -11,7 +11,7 @@ export * from './principal.ts';
 export { type Admission, type Share, writeCost } from './requests/admission.ts';
 export type { FailoverSink } from './requests/attached-member.ts';
 export type { AuditLog } from './requests/audit-log.ts';
-export { getBatchBytes, LARGE_READ_BYTES } from './requests/batched-gets.ts';
+export { getBatchBytes, LARGE_READ_BYTES, viewOfGets } from './requests/batched-gets.ts';
 export {
   behindOutage,
   budgetBytes,
@@ -38,7 +38,7 @@ export type { MeteredRequest, RequestDescription } from './requests/recorder.ts'
 export { RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';
 export { retryingRoute } from './requests/retried-request.ts';
-export { belongsInSlowLog, firstIdOf } from './requests/slow-requests.ts';
+export { belongsInSlowLog, dataBytes, firstIdOf } from './requests/slow-requests.ts';
 export type { WriteQueue } from './requests/write-queue.ts';
 export type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';
 export type { BufferHolder, MemoryBudget, MemoryGauge } from './resources/memory-budget.ts';

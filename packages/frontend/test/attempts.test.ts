@@ -72,20 +72,6 @@ describe("the attempts of a listener's request", () => {
     assert.deepEqual([timeoutsMs(), outcomes], [[70, 60, 40], ['TIMEOUT']]);
   });
 
-  it('end at once for a local read that can be forwarded instead', () => {
-    for (const [hasFallback, isForwarding] of [
-      [false, true],
-      [true, false],
-      [true, true],
-    ]) {
-      assert.equal(outcomes.length, 0);
-      Object.assign(service.member.failover, { isForwarding });
-      send({ type: 'view', hasFallback } as ListenerRequest);
-      fail(notReady);
-    }
-    assert.deepEqual(outcomes, ['NOT_READY']);
-  });
-
   it('of large writes take turns, however each ends', async () => {
     for (let count = 0; count < 5; count++) send(store(), { queuedBytes: budgetBytes.value, timeoutMs: 400 });
     const ends = [() => attempts[0]?.target.reply(0, 'store', {}), () => fail(invalid), () => fail(notReady)];

@@ -7,7 +7,7 @@ import { type GetQuery, get } from '../src/operations/sessions/get.ts';
 import { type TouchCommand, touch } from '../src/operations/sessions/touch.ts';
 
 const ids = fc.oneof(fc.string({ maxLength: 300, size: 'max' }), fc.string({ unit: 'grapheme' }));
-const anyGet = request<Omit<GetQuery, 'skipsCollection'>>('get', {
+const anyGet = request<GetQuery>('get', {
   id: text,
   stale: boolean,
   noTouch: trailing(boolean),

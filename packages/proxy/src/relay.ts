@@ -65,7 +65,7 @@ export class Relay implements RequestRoute {
   }
 }
 
-function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<object | undefined>): void {
+function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<object>): void {
   response.then(
     (value) => outgoing.reply(type, value),
     (error) => outgoing.fail(failureOf(error)),

@@ -1,6 +1,5 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { withThresholds } from '@holdfast/base';
 import { decodeRequestFrame, encodeRequestFrame, frameKinds, operationCodes } from '@holdfast/protocol';
 import { RespClient } from '../../../test-kit/src/resp-client.ts';
 import { numberIn, scrape } from '../../../test-kit/src/scraped-nodes.ts';
@@ -70,21 +69,23 @@ describe('GETs in batches', () => {
       assert.ok(batches.count > 0);
       batches.count = 0;
       const clients = await Promise.all(gets.map(() => logIn(proxy.port)));
-      const replies = await withThresholds({ 'proxy.getBatchKeysMin': 1 }, () =>
-        Promise.all(clients.map((client, at) => client.send(gets.slice(at, at + 1)))),
-      );
+      const replies = await Promise.all(clients.map((client, at) => client.send(gets.slice(at, at + 1))));
       for (const client of clients) client[Symbol.dispose]();
       assert.deepEqual(replies.flat(), expected);
       assert.ok(batches.count > 0);
     });
   }
 
-  it('end at a large value, at a collection, and after 512 KiB', async () => {
-    const responded = async (...ids: string[]) =>
-      (await cluster.root.execute<'redis-get'>({ type: 'redis-get', ids, isPipeline: true })).values.length;
-    assert.equal(await responded('missing', 'medium', 'large', 'small'), 2);
-    assert.equal(await responded('paged', 'small'), 0);
-    assert.equal(await responded(...Array(1_024).fill('medium')), 9);
+  it('end at a collection, after 512 KiB, and at a large value that would delay other clients', async () => {
+    const responded = async (isPipeline: boolean, ...ids: string[]) =>
+      (await cluster.root.execute<'redis-get'>({ type: 'redis-get', ids, isPipeline })).values.length;
+    assert.equal(await responded(false, 'missing', 'medium', 'large', 'small'), 2);
+    assert.equal(await responded(true, 'missing', 'medium', 'large', 'small'), 4);
+    assert.equal(await responded(false, 'large'), 1);
+    for (const isPipeline of [false, true]) {
+      assert.equal(await responded(isPipeline, 'paged', 'small'), 0);
+      assert.equal(await responded(isPipeline, ...Array(1_024).fill('medium')), 9);
+    }
   });
 
   it('need the right to read every key', async () => {
@@ -110,7 +111,7 @@ describe('GETs in batches', () => {
     };
     const increaseBy = async (action: () => unknown): Promise<number[]> => {
       const before = await counts();
-      await withThresholds({ 'proxy.getBatchKeysMin': 1 }, action);
+      await action();
       return (await counts()).map((count, at) => count - (before[at] ?? 0));
     };
     assert.deepEqual(await increaseBy(() => Promise.all(ids.map((id, at) => clients[at]?.get(id)))), [3, 1, 2, 1]);

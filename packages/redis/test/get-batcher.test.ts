@@ -10,12 +10,13 @@ describe("the batches of a proxy's single GETs", () => {
     const [tasks, sent, targets, ended]: [(() => void)[], string[], ReplyTarget[], string[]] = [[], [], [], []];
     const batcher = new GetBatcher({ soon: (task) => tasks.push(task), upstreamOf: ({ name }) => upstreams.get(name) });
     const get = (id: string, name = 'web', readBytes = 0): void => {
-      const send = (request: { type: string; id?: string; ids?: string[] }, target: ReplyTarget): void => {
-        sent.push(`${name} ${request.type} ${request.ids ?? request.id}`);
+      const send = (request: { type: string; ids: string[] }, target: ReplyTarget): void => {
+        sent.push(`${name} ${request.type} ${request.ids}`);
         targets.push(target);
       };
       const requester = { principal: { name }, history: { readBytes }, service: { meter: { countLookup() {} } }, send };
-      batcher.readOne({ requester, units: [], sizeBytes: 10, done: () => ended.push(id) } as unknown as Run, id);
+      const run = { requester, units: [], sizeBytes: 10, done: () => ended.push(id) } as unknown as Run;
+      batcher.add({ run, ids: [id], execute: () => sent.push(`${name} executes ${id}`) });
     };
     const endTurn = (): string[] => {
       for (const task of tasks.splice(0)) task();
@@ -29,13 +30,13 @@ describe("the batches of a proxy's single GETs", () => {
     for (const id of 'ab') for (const token of ['web', 'shop']) get(id, token);
     assert.deepEqual(endTurn(), ['web redis-get a,b', 'shop redis-get a,b']);
     get('c');
-    assert.deepEqual(endTurn(), ['web get c']);
+    assert.deepEqual(endTurn(), ['web redis-get c']);
   });
 
   it('are not sent for readers of large values', () => {
     const { get, endTurn } = setUp();
     for (const id of 'cd') get(id, 'web', 65_536);
-    assert.deepEqual(endTurn(), ['web get c', 'web get d']);
+    assert.deepEqual(endTurn(), ['web redis-get c', 'web redis-get d']);
   });
 
   it('are limited by their keys and by the expected values', () => {
@@ -53,6 +54,14 @@ describe("the batches of a proxy's single GETs", () => {
     );
   });
 
+  it('leave a GET that fails alone to be executed', () => {
+    const { get, endTurn, targets } = setUp();
+    get('a');
+    endTurn();
+    targets[0]?.reply(0, 'redis-get', { values: [] });
+    assert.deepEqual(endTurn(), ['web executes a']);
+  });
+
   it('send unanswered keys again one by one, but fail together in an outage', () => {
     const { get, endTurn, targets, ended } = setUp();
     const after = (respond: (target: ReplyTarget) => void): string[] => {
@@ -63,11 +72,11 @@ describe("the batches of a proxy's single GETs", () => {
     };
     assert.deepEqual(
       after((target) => target.reply(0, 'redis-get', { values: [null] })),
-      ['a', 'web get b'],
+      ['a', 'web redis-get b'],
     );
     assert.deepEqual(
       after((target) => target.fail(0, { code: 'FORBIDDEN', problem: '', hint: '' })),
-      ['web get a', 'web get b'],
+      ['web redis-get a', 'web redis-get b'],
     );
     assert.deepEqual(
       after((target) => target.fail(0, { code: 'TIMEOUT', timeoutMs: 1 })),

@@ -36,7 +36,7 @@ const BATCHED_GETS: ProfileOptions = {
   workload: 'strings',
   nodes: 1,
   proxies: 1,
-  thresholds: ['proxy.getBatchKeysMin', 'redis.getBatchBytes'],
+  thresholds: ['redis.getBatchBytes'],
 };
 const SLOW_LEADERS: ProfileOptions = { workload: 'counters', seconds: 1, faults: ['slow-leaders'] };
 const SNAPSHOTS: ProfileOptions = {
@@ -138,7 +138,6 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'proxy.idleUpstreamMs': PROXIED_TOKENS,
   'frontend.renewalMs': { workload: 'late-writes', seconds: 15 },
   'frontend.proxyBacklogBytes': { workload: 'late-writes', nodes: 1, proxies: 1 },
-  'proxy.getBatchKeysMin': BATCHED_GETS,
   'redis.getBatchBytes': BATCHED_GETS,
   'proxy.unbatchedReadBytes': { workload: 'strings', nodes: 1, proxies: 1 },
   'proxy.orphanAfterMs': { workload: 'strings', nodes: 1, proxies: 1 },

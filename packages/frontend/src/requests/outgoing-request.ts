@@ -108,10 +108,9 @@ export class OutgoingRequest implements WriteSender, RelayedSender {
     submit(nowMs);
   }
 
-  /** @param response undefined for a missing key */
-  reply(operation: Operation, response: Partial<EffectsResult> | undefined): void {
+  reply(operation: Operation, response: Partial<EffectsResult>): void {
     const nowMs = this.#clock.monotonicMs();
-    if (response?.outcome === 'retry') {
+    if (response.outcome === 'retry') {
       if ('fallbackInput' in this.request && this.request.fallbackInput !== undefined)
         this.request = { ...this.request, input: this.request.fallbackInput(), fallbackInput: undefined };
       if (nowMs < this.#deferredUntilMs) this.#submit?.(nowMs);
@@ -122,8 +121,7 @@ export class OutgoingRequest implements WriteSender, RelayedSender {
     // An `execute` batch may have run the commands of only some clients. Only the code that decodes the result knows
     // which, so that code calls `onProgress`.
     if (this.request.type !== 'execute') for (const sender of this.senders) sender.onProgress(nowMs);
-    if (response === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
-    else this.#target.reply(0, operation, response);
+    this.#target.reply(0, operation, response);
   }
 
   fail(failure: Failure): void {

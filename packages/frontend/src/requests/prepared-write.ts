@@ -76,6 +76,7 @@ export function admit<R extends Request>(submission: Submission, definition: Cli
   const authorized = authorize(submission.principal, definition, request);
   if (accessOf(definition, request) === 'admin') submission.audited = request;
   else if (definition.kind === 'write') submission.deletion = auditedDeletionOf(submission.principal, request);
+  else if (request.type === 'redis-get') submission.gets = request;
   return authorized;
 }
 

@@ -17,7 +17,7 @@ import type { RequestDescription } from './recorder.ts';
 /** The internal write commands into which Redis commands are translated for the Raft leader. */
 export type RedisCommand = ExecuteCommand | EffectsCommand | RefreshCommand | FlushCommand;
 
-/** The proxy queries that go to `ProxyHandler`: all but `redis-get`, which the request service answers itself. */
+/** The proxy queries that go to `ProxyHandler`: all but `redis-get`, which the replica answers. */
 export type HandledQuery = Exclude<ProxyQuery, { type: 'redis-get' }>;
 
 export interface ProxyConnection {

@@ -215,7 +215,6 @@ export class RequestService {
     if (query.type === 'view') {
       const submission = new Submission(this, principal, operationCodes.get, target);
       submission.commands = query.commands;
-      submission.failureIn = query.failureIn;
       failover.submitView(query, timeoutMs, submission);
       return;
     }

@@ -169,11 +169,9 @@ class RetriedRequest implements ReplyTarget {
 
   #retry(failure: Failure): void {
     this.#endTurn();
-    const { clock, closing, isForwarding } = this.#service;
-    const { request } = this.#outgoing;
-    const fallsBack = request.type === 'view' && request.hasFallback === true && isForwarding;
+    const { clock, closing } = this.#service;
     const delayMs = backoffMs(this.#retries++);
-    if (!closing.aborted && !fallsBack && clock.monotonicMs() + delayMs < this.#deadlineMs) {
+    if (!closing.aborted && clock.monotonicMs() + delayMs < this.#deadlineMs) {
       clock.after(delayMs, () => this.attempt(clock.monotonicMs()));
     } else this.#finish(failure);
   }

@@ -1,6 +1,6 @@
 import type { Clock } from '@holdfast/base';
-import type { PauseWatch } from '@holdfast/frontend';
-import { limits, problemOf, type ReplyTarget, type RequestSink, type Session } from '@holdfast/protocol';
+import { dataBytes, type PauseWatch } from '@holdfast/frontend';
+import { limits, problemOf, type ReplyTarget, type RequestSink } from '@holdfast/protocol';
 import type { NodeId } from '@holdfast/raft';
 import type { Channel, Host } from '@holdfast/transport';
 import type { MemberDirectory } from '../membership/member-directory.ts';
@@ -17,7 +17,7 @@ import {
 } from './forwarding-protocol.ts';
 
 /**
- * A forwarded `get` of a value this large is refused once `LARGE_SHARE` of the reply queue is used. Otherwise all other
+ * A forwarded read of this many bytes is refused once `LARGE_SHARE` of the reply queue is used. Otherwise all other
  * replies would wait behind large values.
  */
 const LARGE_BYTES = 65_536;
@@ -100,7 +100,8 @@ export class Forwarding {
       reply: (number, operation, response) => {
         try {
           // Dropping a write's reply is safe: the sender treats OVERLOADED as an unknown outcome, and retries.
-          const share = operation === 'get' && (response as Session).data.length >= LARGE_BYTES ? LARGE_SHARE : 1;
+          const isRead = operation === 'get' || operation === 'redis-get';
+          const share = isRead && dataBytes(operation, response) >= LARGE_BYTES ? LARGE_SHARE : 1;
           if (channel.queuedBytes > share * queuedBytesMax) channel.send(encodeRefusal(number, congested));
           else channel.send(encodeReply(number, operation, response));
         } catch (error) {

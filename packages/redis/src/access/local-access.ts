@@ -4,7 +4,6 @@ import {
   isRequestError,
   type ListItem,
   type MessageId,
-  RequestError,
   type StateView,
   timeouts,
 } from '@holdfast/protocol';
@@ -17,7 +16,7 @@ import { infoOnNode } from '../commands/server-info.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import { encodeInput } from '../execution/codec.ts';
 import { readLocally } from '../execution/local-reads.ts';
-import { forwardGet, LocalGets, mayReadMuch, plainGets } from '../execution/plain-gets.ts';
+import { plainGets, readGets } from '../execution/plain-gets.ts';
 import { readView } from '../execution/requests.ts';
 import { executeOnLeader, failed } from '../execution/run-dispatcher.ts';
 import { isScript } from '../execution/slow-units.ts';
@@ -68,9 +67,8 @@ export class LocalAccess implements ClusterAccess {
 
   read(run: Run, ports: ReadPorts): void {
     const ids = plainGets(run.units);
-    if (readsOnLeader(run.requester)) forward(run, ports, ids, ids && (() => get(run, ports, ids, false)));
-    else if (ids !== undefined) get(run, ports, ids);
-    else execute(run, ports);
+    if (ids === undefined) execute(run, ports);
+    else readGets([{ run, ids, execute: () => execute(run, ports) }]);
   }
 
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']> {
@@ -134,24 +132,12 @@ export class LocalAccess implements ClusterAccess {
   async onTokenChange(): Promise<void> {}
 }
 
-function get(run: Run, ports: ReadPorts, ids: readonly string[], mayForward = true): void {
-  const { requester, units, done } = run;
-  const gets = new LocalGets(requester, ids, done, (_, failure) => {
-    if (mayForward && readsOnLeader(requester)) forward(run, ports, ids);
-    else done(failed(units, new RequestError(failure)));
-  });
-  requester.send(gets, gets);
-}
-
-/** Sends reads to another node. @param ids the keys, if all commands are GETs */
-function forward(run: Run, ports: ReadPorts, ids: readonly string[] | undefined, fallBack?: () => void): void {
-  const { requester, done } = run;
-  if (ids !== undefined && (ids.length === 1 || mayReadMuch(requester))) forwardGet(requester, ids, done, fallBack);
-  else ports.sendToLeader(run);
-}
-
 function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
   const { requester, units, done } = run;
+  if (readsOnLeader(requester)) {
+    sendToLeader(run);
+    return;
+  }
   readLocally(units, {
     clock: requester.service.clock,
     environment,

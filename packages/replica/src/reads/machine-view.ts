@@ -88,10 +88,11 @@ export class MachineView implements QueryView {
   readValue(id: string): Uint8Array | null | undefined {
     const record = this.#live(id);
     if (record === null) return null;
+    if (record.collectionBytes > 0) return undefined;
     if (this.readBytes === 0 && this.pacer?.mustWait(record.sizeBytes) === true)
       throw new ValueTooLargeNow(record.sizeBytes);
     this.#count(record);
-    return record.collectionBytes === 0 ? record.data : undefined;
+    return record.data;
   }
 
   tryReadValue(id: string, largeBytes: number): Uint8Array | null | undefined {

@@ -32,7 +32,6 @@ import type { WaitingRead } from './read-rounds.ts';
 import type { ViewReads, ViewWaits } from './view-reads.ts';
 import type { Watches } from './watches.ts';
 
-const emptyMap = Uint8Array.of(0x80);
 const notReplicated: Failure = { code: 'NOT_READY', problem: 'the first read of a session could not be replicated' };
 
 export interface QueriesPorts {
@@ -217,8 +216,7 @@ export class Queries {
       read.target.reply(read.number, 'touch-due', { isDue, metadata: metadataWith(record, uncounted) });
       return;
     }
-    const isSkipped = record.collectionBytes > 0 && 'skipsCollection' in query && query.skipsCollection === true;
-    const sizeBytes = isSkipped ? 0 : record.data.length + record.collectionBytes;
+    const sizeBytes = record.data.length + record.collectionBytes;
     if (pacer.mustWait(sizeBytes)) {
       const isStale = 'stale' in query && query.stale;
       pacer.postpone(read, sizeBytes, () => (isStale ? this.serveLocally(read) : this.serve(read, nowMs)), id);
@@ -234,7 +232,7 @@ export class Queries {
     );
     const session: Session = {
       id,
-      data: isSkipped ? emptyMap : requireNativeData(record, machine().readPage),
+      data: requireNativeData(record, machine().readPage),
       metadata,
     };
     read.target.reply(read.number, 'get', session);

@@ -12,11 +12,9 @@ export interface GetQuery {
   readonly stale: boolean;
   /** Counts no access, as with Redis's `CLIENT NO-TOUCH`. The response's `lastAccessedAt` is still the time of this read. */
   readonly noTouch?: boolean | undefined;
-  /** Not encoded. If true, a Redis collection is returned as an empty map, without reading its members. */
-  readonly skipsCollection?: boolean;
 }
 
-const general = request<Omit<GetQuery, 'skipsCollection'>>('get', {
+const general = request<GetQuery>('get', {
   id: text,
   stale: boolean,
   noTouch: trailing(boolean),
