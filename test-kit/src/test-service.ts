@@ -3,7 +3,7 @@ import { Meters } from '@holdfast/monitoring';
 import type { RequestSink } from '@holdfast/protocol';
 import type { FailoverSink } from '../../packages/frontend/src/requests/attached-member.ts';
 import { RequestService, type RequestServicePorts } from '../../packages/frontend/src/requests/request-service.ts';
-import { retryingRoute } from '../../packages/frontend/src/requests/retried-request.ts';
+import { retryingRoute } from '../../packages/frontend/src/requests/retry-loop.ts';
 import { systemClock } from '../../packages/node/src/system-clock.ts';
 
 /** Without a sink it answers like a node that is starting. */

@@ -23,7 +23,7 @@ export {
   notItsTurn,
 } from './requests/fair-queue.ts';
 export { isLateWrite, lateWrite, Sender } from './requests/late-writes.ts';
-export type { OutgoingRequest, RequestRoute } from './requests/outgoing-request.ts';
+export type { ListenerCall, RequestRoute } from './requests/listener-call.ts';
 export type { PauseWatch } from './requests/pause-watch.ts';
 export type {
   HandledQuery,
@@ -34,10 +34,10 @@ export type {
   RedisCommand,
 } from './requests/proxy-ports.ts';
 export { ProxySenders } from './requests/proxy-senders.ts';
-export type { MeteredRequest, RequestDescription } from './requests/recorder.ts';
+export type { Measurement, RequestDescription } from './requests/recorder.ts';
 export { RequestService } from './requests/request-service.ts';
 export { Requester } from './requests/requester.ts';
-export { retryingRoute } from './requests/retried-request.ts';
+export { retryingRoute } from './requests/retry-loop.ts';
 export { belongsInSlowLog, dataBytes, firstIdOf } from './requests/slow-requests.ts';
 export type { WriteQueue } from './requests/write-queue.ts';
 export type { ConnectionSlot, ListenerSlots } from './resources/connection-limits.ts';

@@ -7,8 +7,8 @@ import { testService } from '../../../test-kit/src/test-service.ts';
 import { localPrincipal, type RequestService, Sender } from '../src/index.ts';
 import { budgetBytes } from '../src/requests/fair-queue.ts';
 import type { Ticket } from '../src/requests/identity-pool.ts';
-import { type ListenerRequest, OutgoingRequest } from '../src/requests/outgoing-request.ts';
-import { payloadBytes } from '../src/requests/retried-request.ts';
+import { ListenerCall, type ListenerRequest } from '../src/requests/listener-call.ts';
+import { payloadBytes } from '../src/requests/retry-loop.ts';
 
 const notReady: Failure = { code: 'NOT_READY', problem: 'restarting' };
 const overloaded: Failure = { code: 'OVERLOADED', problem: 'full' };
@@ -49,7 +49,7 @@ describe("the attempts of a listener's request", () => {
   ): void {
     const { sender, repeated, timeoutMs = 8_000, queuedBytes = 0 } = options;
     const target: ReplyTarget = { reply: () => outcomes.push('ok'), fail: (_number, { code }) => outcomes.push(code) };
-    const outgoing = new OutgoingRequest(service.clock, { principal: localPrincipal('test'), sender }, request, target);
+    const outgoing = new ListenerCall(service.clock, { principal: localPrincipal('test'), sender }, request, target);
     service.route.send(Object.assign(outgoing, { queuedBytes }), timeoutMs, repeated);
   }
   const newSender = () => new Sender(service.pauses, service.clock.monotonicMs());

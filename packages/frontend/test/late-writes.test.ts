@@ -6,7 +6,7 @@ import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { metadata } from '../../../test-kit/src/metadata.ts';
 import { testService } from '../../../test-kit/src/test-service.ts';
 import { localPrincipal, ProxySenders, Requester, type RequestService, Sender } from '../src/index.ts';
-import { OutgoingRequest } from '../src/requests/outgoing-request.ts';
+import { ListenerCall } from '../src/requests/listener-call.ts';
 
 describe('a write with a sender', () => {
   let timers: ManualClock;
@@ -282,13 +282,7 @@ describe('a write with a sender', () => {
       await timers.pass(500);
       const target = { reply() {}, fail() {} };
       const others = [oldest, newOrigin()];
-      const outgoing = new OutgoingRequest(
-        service.clock,
-        newOrigin(),
-        { type: 'redis-set', items: [] },
-        target,
-        others,
-      );
+      const outgoing = new ListenerCall(service.clock, newOrigin(), { type: 'redis-set', items: [] }, target, others);
       assert.deepEqual([outgoing.arrivalDeadline(now()), outgoing.isAwaited(now())], [950, true]);
       oldest.sender.onDisconnected();
       assert.equal(outgoing.isAwaited(now()), false);

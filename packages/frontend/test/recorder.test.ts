@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Meters } from '@holdfast/monitoring';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { rootPrincipal } from '../src/principal.ts';
-import { type MeteredRequest, Recorder } from '../src/requests/recorder.ts';
+import { type Measurement, Recorder } from '../src/requests/recorder.ts';
 
 describe('the recorder of requests', () => {
   it('times the requests of a turn by one clock reading, and logs those that are slow or large', () => {
@@ -14,7 +14,7 @@ describe('the recorder of requests', () => {
     const clock = Object.assign(new ManualClock(), { monotonicMs });
     const recorder = new Recorder({ clock, meter, soon: (run) => turnEnds.push(run) });
     const durations: number[] = [];
-    const add = (operation: string, changes: Partial<MeteredRequest>): void =>
+    const add = (operation: string, changes: Partial<Measurement>): void =>
       recorder.add({
         caller: rootPrincipal('10.0.0.1:1'),
         startedAtMs: 999,

@@ -1,5 +1,5 @@
 import { senderOption } from '@holdfast/client/internal';
-import { lateWrite, type OutgoingRequest, type RedisCommand, type RequestRoute } from '@holdfast/frontend';
+import { type ListenerCall, lateWrite, type RedisCommand, type RequestRoute } from '@holdfast/frontend';
 import { type Failure, failureOf, isWrite, type Request, timeouts, transferMs } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
 import type { RemoteMessages } from './remote-messages.ts';
@@ -25,50 +25,50 @@ export class Relay implements RequestRoute {
     this.#fence = new WriteFence(context);
   }
 
-  send(outgoing: OutgoingRequest, timeoutMs: number): void {
-    const upstream = this.#upstreams.of(outgoing.principal);
-    if (upstream === undefined || outgoing.request.type === 'view') {
-      outgoing.fail(noReplica);
+  send(call: ListenerCall, timeoutMs: number): void {
+    const upstream = this.#upstreams.of(call.principal);
+    if (upstream === undefined || call.request.type === 'view') {
+      call.fail(noReplica);
       return;
     }
-    const request = publicFormOf(outgoing.request);
+    const request = publicFormOf(call.request);
     const waitMs = Math.max(
       timeoutMs,
       upstream.timeoutMs + ('units' in request ? transferMs(request.units.length) : 0),
     );
-    if (isWrite(request)) void this.#write(upstream, outgoing, request, waitMs);
-    else settle(outgoing, request, upstream.request(request, { timeoutMs: waitMs }));
+    if (isWrite(request)) void this.#write(upstream, call, request, waitMs);
+    else settle(call, request, upstream.request(request, { timeoutMs: waitMs }));
   }
 
-  async #write(upstream: Upstream, outgoing: OutgoingRequest, first: Request, timeoutMs: number): Promise<void> {
+  async #write(upstream: Upstream, call: ListenerCall, first: Request, timeoutMs: number): Promise<void> {
     const { clock } = this.#context;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     const earlier = this.#fence.orphans(timeoutMs);
-    const signal = this.#fence.open(upstream, outgoing);
+    const signal = this.#fence.open(upstream, call);
     if (earlier !== undefined) await earlier;
     const subscribing = this.#messages.subscribing(upstream);
     if (subscribing !== undefined) await subscribing;
     // After a process pause, wait until pending socket input is read: the client may have given up and disconnected.
-    while (outgoing.awaitsCatchUp(clock.monotonicMs()))
+    while (call.awaitsCatchUp(clock.monotonicMs()))
       await new Promise<void>((resolve) => clock.after(CATCH_UP_POLL_MS, resolve));
     const spareMs = deadlineMs - clock.monotonicMs() - timeouts.attemptMsMin;
-    if (spareMs < 0) return outgoing.fail(stuck);
+    if (spareMs < 0) return call.fail(stuck);
     // A busy leader may reply "not applied, try again". Stop retrying after half of `spareMs`. The write then fails as
     // not applied, and the client can safely resend it. An attempt closer to the deadline could time out, which would
     // leave the outcome unknown.
-    outgoing.start(spareMs / 2, (nowMs) => {
-      const request = outgoing.request.type === 'execute' ? publicFormOf(outgoing.request) : first;
-      const options = { timeoutMs: deadlineMs - nowMs, signal, reason: outgoing.reason, [senderOption]: outgoing };
-      if (outgoing.isLate(nowMs)) outgoing.fail(lateWrite);
-      else settle(outgoing, request, upstream.request(request, options));
+    call.start(spareMs / 2, (nowMs) => {
+      const request = call.request.type === 'execute' ? publicFormOf(call.request) : first;
+      const options = { timeoutMs: deadlineMs - nowMs, signal, reason: call.reason, [senderOption]: call };
+      if (call.isLate(nowMs)) call.fail(lateWrite);
+      else settle(call, request, upstream.request(request, options));
     });
   }
 }
 
-function settle(outgoing: OutgoingRequest, { type }: Request, response: Promise<object>): void {
+function settle(call: ListenerCall, { type }: Request, response: Promise<object>): void {
   response.then(
-    (value) => outgoing.reply(type, value),
-    (error) => outgoing.fail(failureOf(error)),
+    (value) => call.reply(type, value),
+    (error) => call.fail(failureOf(error)),
   );
 }
 

@@ -12,7 +12,7 @@
  */
 import { Threshold, type Timer, TransientMap } from '@holdfast/base';
 import { GracefulAbort } from '@holdfast/client/internal';
-import { lateWrite, type OutgoingRequest } from '@holdfast/frontend';
+import { type ListenerCall, lateWrite } from '@holdfast/frontend';
 import { type Failure, RequestError } from '@holdfast/protocol';
 import type { ProxyContext } from './context.ts';
 import type { Upstream } from './upstream.ts';
@@ -23,7 +23,7 @@ const CHECK_MS = 50;
 const SPARE_MAX = 1_024;
 
 interface Progress {
-  readonly write: OutgoingRequest;
+  readonly write: ListenerCall;
   readonly sinceMs: number;
   readonly controller: AbortController;
   /** Resolves when this write, and any empty write sent to fence it, has ended. Created when a later write has to wait. */
@@ -34,7 +34,7 @@ interface Progress {
 export class WriteFence {
   readonly #context: ProxyContext;
   /** The writes in flight, oldest first. */
-  readonly #open = new TransientMap<OutgoingRequest, Progress>();
+  readonly #open = new TransientMap<ListenerCall, Progress>();
   /** The empty writes in flight, which make the cluster refuse delayed copies of earlier writes. */
   readonly #fences = new Set<Promise<unknown>>();
   /** Each token's empty write that is scheduled but not yet sent. Unknown outcomes that occur meanwhile share it. */
@@ -72,7 +72,7 @@ export class WriteFence {
   }
 
   /** Tracks a write, including its retries, until it ends. The returned signal aborts once a client has given up on it. */
-  open(upstream: Upstream, write: OutgoingRequest): AbortSignal {
+  open(upstream: Upstream, write: ListenerCall): AbortSignal {
     const { clock } = this.#context;
     const controller = this.#spare.pop() ?? reusableController();
     this.#open.set(write, { write, sinceMs: clock.monotonicMs(), controller });
@@ -84,7 +84,7 @@ export class WriteFence {
     return controller.signal;
   }
 
-  #close(upstream: Upstream, write: OutgoingRequest, failure: Failure | undefined): void {
+  #close(upstream: Upstream, write: ListenerCall, failure: Failure | undefined): void {
     const { onEnded, controller } = this.#open.get(write) ?? {};
     if (controller?.signal.aborted === false && this.#spare.length < SPARE_MAX) this.#spare.push(controller);
     this.#open.delete(write);

@@ -1,7 +1,7 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import { GracefulAbort } from '@holdfast/client/internal';
-import { lateWrite, type OutgoingRequest } from '@holdfast/frontend';
+import { type ListenerCall, lateWrite } from '@holdfast/frontend';
 import type { Failure } from '@holdfast/protocol';
 import { ManualClock } from '../../../test-kit/src/manual-clock.ts';
 import { type ProxyContext, ProxyCounters } from '../src/context.ts';
@@ -29,7 +29,7 @@ describe("a proxy's write fence", () => {
     const newSender = () => ({ hasClosed: false, isLate: (): boolean => false, onGiveUp() {} });
     const client = newSender();
     const senders = [client, ...Array.from({ length: others }, newSender)];
-    const request = { senders, isLate: () => client.isLate() } as unknown as OutgoingRequest;
+    const request = { senders, isLate: () => client.isLate() } as unknown as ListenerCall;
     const signal = fence.open(upstream as unknown as Upstream, request);
     return { client, signal, end: (failure?: Failure) => request.onEnd?.(failure) };
   }

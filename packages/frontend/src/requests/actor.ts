@@ -1,7 +1,7 @@
 /** Decides which writes carry the name of their token and a reason into the log. */
 import { definitionOfWrite, type Effect, type RequestIdentity, type TxnOperation } from '@holdfast/protocol';
 import type { Principal } from '../principal.ts';
-import type { ListenerWrite } from './outgoing-request.ts';
+import type { ListenerWrite } from './listener-call.ts';
 
 /** Adds the actor to the identity of a write that can end a session. Other writes, such as a plain SET, do not grow. */
 export function withActor(

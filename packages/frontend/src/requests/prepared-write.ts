@@ -17,7 +17,7 @@ import { type Confinement, confinementOf, scopedCommand } from '../authorization
 import type { Principal } from '../principal.ts';
 import { withActor } from './actor.ts';
 import { auditedDeletionOf } from './audited-deletions.ts';
-import type { ListenerWrite } from './outgoing-request.ts';
+import type { ListenerWrite } from './listener-call.ts';
 import type { Submission } from './submission.ts';
 
 /** A write that has been checked and authorized. */

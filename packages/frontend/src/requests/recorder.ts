@@ -14,7 +14,7 @@ export interface RequestDescription extends Pick<SlowRequest, 'protocol' | 'oper
 }
 
 /** A completed request of any listener. */
-export interface MeteredRequest {
+export interface Measurement {
   /** Undefined if the request does not count as client traffic. */
   readonly caller: Principal | undefined;
   readonly startedAtMs: number;
@@ -34,14 +34,14 @@ export interface MeteredRequest {
 /** Records traffic, latency and slow requests. The requests whose replies are sent together share one clock reading. */
 export class Recorder {
   readonly #ports: RecorderPorts;
-  #completed: MeteredRequest[] = [];
+  #completed: Measurement[] = [];
   #isScheduled = false;
 
   constructor(ports: RecorderPorts) {
     this.#ports = ports;
   }
 
-  add(request: MeteredRequest): void {
+  add(request: Measurement): void {
     this.#completed.push(request);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -62,7 +62,7 @@ export class Recorder {
     this.flush();
   };
 
-  #record(request: MeteredRequest, nowMs: number): void {
+  #record(request: Measurement, nowMs: number): void {
     const { caller, start, receivedBytes, sentBytes, queuedBytes = 0 } = request;
     const durationMs = nowMs - request.startedAtMs;
     request.measure?.(durationMs);

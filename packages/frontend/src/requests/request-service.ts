@@ -32,8 +32,8 @@ import { type AttachedMember, detached, starting } from './attached-member.ts';
 import { AuditLog } from './audit-log.ts';
 import { FairQueue } from './fair-queue.ts';
 import { IdentityPools } from './identity-pool.ts';
-import { type NativeClient, NativeRequest } from './native-request.ts';
-import type { ListenerWrite, RequestRoute } from './outgoing-request.ts';
+import type { ListenerWrite, RequestRoute } from './listener-call.ts';
+import { type NativeClient, NativeIntake } from './native-intake.ts';
 import { PauseWatch } from './pause-watch.ts';
 import { admit, countCommands, isClientCommand, operationsOf, prepare, propose } from './prepared-write.ts';
 import type { ProxyHandler } from './proxy-ports.ts';
@@ -193,7 +193,7 @@ export class RequestService {
     writes: WriteQueue,
     sender?: WriteSender,
   ): void {
-    new NativeRequest(this, client, wire, target).submit(writes, sender);
+    new NativeIntake(this, client, wire, target).submit(writes, sender);
   }
 
   /** Fails a request that its connection has no capacity for, and counts it. */

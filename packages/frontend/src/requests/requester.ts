@@ -24,9 +24,9 @@ import { hasAccess, mayUseKey, missingAccess, outsideScope } from '../authorizat
 import type { Principal } from '../principal.ts';
 import { chargedBytes } from './fair-queue.ts';
 import type { Sender } from './late-writes.ts';
-import { type ListenerRequest, OutgoingRequest } from './outgoing-request.ts';
+import { ListenerCall, type ListenerRequest } from './listener-call.ts';
 import type { RequestService } from './request-service.ts';
-import { payloadBytes } from './retried-request.ts';
+import { payloadBytes } from './retry-loop.ts';
 
 /**
  * The request service, bound to one principal. It has the methods of a client, but no connection, so a listener
@@ -89,7 +89,7 @@ export class Requester extends Operations {
    */
   send(request: ListenerRequest, target: ReplyTarget, others?: readonly Requester[]): void {
     const timeoutMs = this.defaultTimeoutMs + transferMs(payloadBytes(request));
-    this.service.route.send(new OutgoingRequest(this.service.clock, this, request, target, others), timeoutMs);
+    this.service.route.send(new ListenerCall(this.service.clock, this, request, target, others), timeoutMs);
   }
 
   request<Result>(request: ListenerRequest, others?: readonly Requester[]): Promise<Result> {
@@ -116,7 +116,7 @@ export class Requester extends Operations {
         throw invalid(`${request.type} is read-only and does not accept a request id`, 'omit the request id');
       }
       const repeated = requestId === undefined ? undefined : service.identities.resume(principal.name, requestId);
-      const outgoing = new OutgoingRequest(service.clock, this, request, {
+      const call = new ListenerCall(service.clock, this, request, {
         reply(_number, operation, value) {
           try {
             // Encoding copies the response out of the replica's memory.
@@ -130,9 +130,9 @@ export class Requester extends Operations {
           else reject(new RequestError(failure));
         },
       });
-      outgoing.reason = reason;
-      if (isWrite(request)) outgoing.queuedBytes = this.#queuedBytes(request);
-      service.route.send(outgoing, timeoutMs, repeated);
+      call.reason = reason;
+      if (isWrite(request)) call.queuedBytes = this.#queuedBytes(request);
+      service.route.send(call, timeoutMs, repeated);
     });
     return isQuick(request.type) ? response : this.#within(response, timeoutMs, signal);
   }

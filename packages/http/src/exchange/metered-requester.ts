@@ -1,4 +1,4 @@
-import { belongsInSlowLog, firstIdOf, type MeteredRequest, Requester } from '@holdfast/frontend';
+import { belongsInSlowLog, firstIdOf, type Measurement, Requester } from '@holdfast/frontend';
 import { isErrorCode } from '@holdfast/monitoring';
 import { type FailureCode, isWrite, operationCodes, type Request } from '@holdfast/protocol';
 
@@ -9,7 +9,7 @@ import { type FailureCode, isWrite, operationCodes, type Request } from '@holdfa
 export class MeteredRequester extends Requester {
   #first: Request | undefined;
   #startedAtMs = 0;
-  #start: MeteredRequest['start'];
+  #start: Measurement['start'];
 
   /** Called once the response is ready. */
   finish(receivedBytes: number, sentBytes: number, failureCode: FailureCode | undefined): void {

@@ -35,7 +35,7 @@ export interface FailoverPorts {
 /**
  * Directs the requests of HTTP and Redis callers to a peer while the local replica cannot serve them: it lags, installs a
  * snapshot, has a hung disk or cannot reach the leader. Native clients change nodes themselves.
- * It only routes: `RetriedRequest` repeats a request that fails here.
+ * It only routes: `RetryLoop` repeats a request that fails here.
  */
 export class Failover implements FailoverSink {
   readonly #ports: FailoverPorts;

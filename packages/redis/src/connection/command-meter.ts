@@ -1,4 +1,4 @@
-import type { MeteredRequest, Principal, RequestDescription, RequestService } from '@holdfast/frontend';
+import type { Measurement, Principal, RequestDescription, RequestService } from '@holdfast/frontend';
 import type { CommandStats, Mark } from '@holdfast/monitoring';
 import type { Call } from '../commands/call.ts';
 import { describeCalls, outcomeOf } from '../execution/slow-units.ts';
@@ -6,7 +6,7 @@ import type { Reply } from '../protocol/reply.ts';
 import { replyBytes } from '../protocol/reply-size.ts';
 import type { ClientSession } from './client-session.ts';
 
-export class MeteredCommand implements MeteredRequest {
+export class MeteredCommand implements Measurement {
   readonly stats: CommandStats | undefined;
   readonly receivedBytes: number;
   caller: Principal | undefined;

@@ -41,7 +41,7 @@ export const modules: Readonly<Record<string, Module>> = {
   },
   'late-writes': {
     sources: [
-      ...sources('frontend/src/requests', 'late-writes pause-watch retried-request'),
+      ...sources('frontend/src/requests', 'late-writes pause-watch retry-loop'),
       ...sources('proxy/src', 'write-fence'),
     ],
     tests: [...tests('frontend', 'attempts late-writes pause-watch retries'), ...tests('proxy', 'write-fence')],

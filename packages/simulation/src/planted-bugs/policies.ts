@@ -118,7 +118,7 @@ export const policyBugs: readonly PlantedBug[] = [
     'its first attempt is applied after the reply',
     1,
     {
-      file: 'packages/frontend/src/requests/native-request.ts',
+      file: 'packages/frontend/src/requests/native-intake.ts',
       find: 'this.#wire.isFirstAttempt === true && ',
       replace: '',
     },

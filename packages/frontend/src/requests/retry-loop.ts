@@ -19,7 +19,7 @@ import {
 import { isSmallWrite } from './fair-queue.ts';
 import type { Ticket } from './identity-pool.ts';
 import { lateWrite } from './late-writes.ts';
-import type { ListenerRequest, ListenerWrite, OutgoingRequest, RequestRoute } from './outgoing-request.ts';
+import type { ListenerCall, ListenerRequest, ListenerWrite, RequestRoute } from './listener-call.ts';
 import type { RequestService } from './request-service.ts';
 
 const resumed: Failure = { code: 'NOT_READY', problem: 'the write waited while this node was paused' };
@@ -34,9 +34,9 @@ const clockUnsettled: Failure = { code: 'NOT_READY', problem: "this node does no
 /** A node's route: requests go to its own replica, or to a peer while the replica is unavailable. */
 export function retryingRoute(service: RequestService): RequestRoute {
   return {
-    send: (outgoing, timeoutMs, repeated) =>
-      outgoing.start(service.totalWaitMs(timeouts.deferralsMs), (nowMs) =>
-        new RetriedRequest(service, outgoing, nowMs + timeoutMs, repeated).start(nowMs),
+    send: (call, timeoutMs, repeated) =>
+      call.start(service.totalWaitMs(timeouts.deferralsMs), (nowMs) =>
+        new RetryLoop(service, call, nowMs + timeoutMs, repeated).start(nowMs),
       ),
   };
 }
@@ -47,14 +47,14 @@ export function retryingRoute(service: RequestService): RequestRoute {
  *
  * Each attempt of a write first checks that its client still waits. The replica checks again before each proposal.
  */
-class RetriedRequest implements ReplyTarget {
+class RetryLoop implements ReplyTarget {
   inDoubt = false;
   /** When the last attempt began. */
   sinceMs = 0;
   readonly isRepeat: boolean;
   readonly sender: WriteSender | undefined;
   readonly #service: RequestService;
-  readonly #outgoing: OutgoingRequest;
+  readonly #call: ListenerCall;
   #deadlineMs: number;
   #ticket: Ticket | undefined;
   #isSubmitting = false;
@@ -62,19 +62,19 @@ class RetriedRequest implements ReplyTarget {
   /** Set while the write has its turn in the `FairQueue`. */
   #finishTurn: (() => void) | undefined;
 
-  constructor(service: RequestService, outgoing: OutgoingRequest, deadlineMs: number, repeated: Ticket | undefined) {
+  constructor(service: RequestService, call: ListenerCall, deadlineMs: number, repeated: Ticket | undefined) {
     this.isRepeat = repeated !== undefined;
-    this.sender = outgoing.senders.length > 0 ? outgoing : undefined;
-    for (const sender of outgoing.senders) sender.isConsulted = true;
+    this.sender = call.senders.length > 0 ? call : undefined;
+    for (const sender of call.senders) sender.isConsulted = true;
     this.#service = service;
-    this.#outgoing = outgoing;
+    this.#call = call;
     this.#deadlineMs = deadlineMs;
     this.#ticket = repeated;
   }
 
   /** A large write first waits for its turn. That lasts for one attempt, so that an outage does not block the queue. */
   start(nowMs: number): void {
-    const { queuedBytes } = this.#outgoing;
+    const { queuedBytes } = this.#call;
     if (isSmallWrite(queuedBytes)) {
       this.attempt(nowMs);
       return;
@@ -94,14 +94,14 @@ class RetriedRequest implements ReplyTarget {
   }
 
   attempt(nowMs: number): void {
-    const outgoing = this.#outgoing;
-    const { principal, request } = outgoing;
+    const call = this.#call;
+    const { principal, request } = call;
     this.sinceMs = nowMs;
     if (request.type === 'view' || !isWrite(request))
       this.#service.submitQuery(principal, request, Math.max(1, this.#deadlineMs - nowMs), this);
-    else if (outgoing.awaitsCatchUp(nowMs))
+    else if (call.awaitsCatchUp(nowMs))
       this.#service.pauses.afterCatchUp({
-        isLate: (atMs) => outgoing.isLate(atMs),
+        isLate: (atMs) => call.isLate(atMs),
         resume: (mustRefuse) => this.#resume(mustRefuse),
       });
     else this.#write(request, nowMs);
@@ -109,7 +109,7 @@ class RetriedRequest implements ReplyTarget {
 
   reply(_number: number, operation: Operation, response: object): void {
     this.#ticket?.identity.complete(this.#ticket.sequence, cachedBytesOf(operation as ClientCommand['type'], response));
-    this.#outgoing.reply(operation, response);
+    this.#call.reply(operation, response);
     this.#endTurn();
   }
 
@@ -135,14 +135,14 @@ class RetriedRequest implements ReplyTarget {
     // count against the timeout of a write that has yet to start.
     if (!hasStarted) this.#deadlineMs += nowMs - this.sinceMs;
     // Refuse only a write that has not started. Any other may have been applied, so its outcome would be unknown.
-    if (mustRefuse && !hasStarted && !this.#outgoing.isLate(nowMs)) this.#finish(resumed);
+    if (mustRefuse && !hasStarted && !this.#call.isLate(nowMs)) this.#finish(resumed);
     else this.attempt(nowMs);
   }
 
   #write(request: ListenerWrite, nowMs: number): void {
     const service = this.#service;
-    const { principal, reason } = this.#outgoing;
-    const isLate = this.#outgoing.isLate(nowMs);
+    const { principal, reason } = this.#call;
+    const isLate = this.#call.isLate(nowMs);
     if (isLate) service.noteLateWrite(nowMs);
     if (isLate || nowMs > this.#deadlineMs) {
       this.#finish(isLate ? lateWrite : expired);
@@ -182,7 +182,7 @@ class RetriedRequest implements ReplyTarget {
     const { identities } = this.#service;
     const { identity, sequence } = this.#ticket;
     const clusterTimeMs = aheadMs === undefined ? undefined : identities.createdMs(identity) - aheadMs;
-    identities.retire(this.#outgoing.principal.name, identity, clusterTimeMs);
+    identities.retire(this.#call.principal.name, identity, clusterTimeMs);
     identity.complete(sequence, 0);
     this.#ticket = undefined;
   }
@@ -190,7 +190,7 @@ class RetriedRequest implements ReplyTarget {
   #finish(failure: Failure, isUnknown = this.inDoubt || this.isRepeat): void {
     this.#endTurn();
     if (this.#ticket === undefined) {
-      this.#outgoing.fail(failure);
+      this.#call.fail(failure);
       return;
     }
     const { identity, sequence } = this.#ticket;
@@ -199,7 +199,7 @@ class RetriedRequest implements ReplyTarget {
     if (isUnknown || this.isRepeat) identity.abandon(sequence);
     else identity.complete(sequence, 0);
     const { clientId, createdMs } = identity;
-    this.#outgoing.fail(
+    this.#call.fail(
       isUnknown ? { code: 'OUTCOME_UNKNOWN', requestId: formatRequestId({ clientId, createdMs, sequence }) } : failure,
     );
   }

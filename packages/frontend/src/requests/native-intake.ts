@@ -23,14 +23,14 @@ import type { Principal } from '../principal.ts';
 import { writeCost } from './admission.ts';
 import { type AttachedMember, starting } from './attached-member.ts';
 import { type FairQueue, isLargeValue } from './fair-queue.ts';
-import type { ListenerWrite } from './outgoing-request.ts';
+import type { ListenerWrite } from './listener-call.ts';
 import type { PauseWatch } from './pause-watch.ts';
 import { admit, countCommands, type PreparedWrite, prepare, propose } from './prepared-write.ts';
 import { type ProxiedCommand, type ProxiedWrite, type ProxyHandler, respondingAs } from './proxy-ports.ts';
 import { Submission, type SubmissionPorts } from './submission.ts';
 import type { WriteQueue } from './write-queue.ts';
 
-interface NativeRequestPorts extends SubmissionPorts {
+interface NativeIntakePorts extends SubmissionPorts {
   readonly member: AttachedMember;
   readonly pauses: PauseWatch;
   readonly fairQueue: FairQueue;
@@ -62,15 +62,15 @@ interface ReceivedWrite {
  * Takes one request of the native protocol to the replica. A write is checked, translated if it carries a proxy's Redis
  * commands, waits for its turn if it is slow or large, and finally waits for its connection's share of the window.
  */
-export class NativeRequest {
-  readonly #ports: NativeRequestPorts;
+export class NativeIntake {
+  readonly #ports: NativeIntakePorts;
   readonly #client: NativeClient;
   readonly #wire: WireRequest;
   readonly #target: ReplyTarget;
   readonly #submission: Submission;
   readonly #timeoutMs: number;
 
-  constructor(ports: NativeRequestPorts, client: NativeClient, wire: WireRequest, target: ReplyTarget) {
+  constructor(ports: NativeIntakePorts, client: NativeClient, wire: WireRequest, target: ReplyTarget) {
     this.#ports = ports;
     this.#client = client;
     this.#wire = wire;

@@ -30,7 +30,7 @@ interface Origin {
 /** Carries requests to the cluster, with retries. A node retries them itself; a proxy leaves that to the client library. */
 export interface RequestRoute {
   /** @param repeated the request ID of an earlier write that this one retries */
-  send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
+  send(call: ListenerCall, timeoutMs: number, repeated?: Ticket): void;
 }
 
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
@@ -39,7 +39,7 @@ const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred
  * A request of a Redis or HTTP listener. On every `RequestRoute`, it checks that its clients still wait, and resubmits
  * itself if the leader defers it (replies `retry`).
  */
-export class OutgoingRequest implements WriteSender, RelayedSender {
+export class ListenerCall implements WriteSender, RelayedSender {
   /** May omit the source of its Lua scripts. After a deferral, it is replaced by a request that includes the source. */
   request: ListenerRequest;
   readonly principal: Principal;
