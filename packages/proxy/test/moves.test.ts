@@ -22,7 +22,7 @@ describe('clients of a node that is drained', () => {
       if (frame.includes('whereabouts')) readFrom = address;
       deliver();
     };
-    await proxy.upstreams.some?.request({ type: 'get', id: 'whereabouts', stale: false });
+    await proxy.upstreams.some?.request({ type: 'redis-get', ids: ['whereabouts'], isPipeline: false });
     return (readFrom ?? assert.fail('no read was sent')) === cluster.addresses[0];
   }
 
