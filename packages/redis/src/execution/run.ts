@@ -22,7 +22,7 @@ import { isRead, type Outcome, type Unit } from './unit.ts';
  * `sliceBytes`. The values that the first command uses are not counted.
  */
 const SLICE_MS = 20;
-export const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
+const sliceBytes = new Threshold('redis.sliceBytes', 524_288, [1, 128]);
 /**
  * The leader's shorter slice ends a batch only after this share of its commands. The rest is sent and decoded again, which
  * would otherwise take most of the time if the sender does not shorten its batches.
