@@ -17,7 +17,7 @@ import { type Confinement, confinementOf, scopedCommand } from '../authorization
 import type { Principal } from '../principal.ts';
 import { withActor } from './actor.ts';
 import { auditedDeletionOf } from './audited-deletions.ts';
-import type { ListenerWrite } from './outgoing-request.ts';
+import type { ListenerWrite } from './listener-call.ts';
 import type { Submission } from './submission.ts';
 
 /** A write that has been checked and authorized. */
@@ -76,6 +76,7 @@ export function admit<R extends Request>(submission: Submission, definition: Cli
   const authorized = authorize(submission.principal, definition, request);
   if (accessOf(definition, request) === 'admin') submission.audited = request;
   else if (definition.kind === 'write') submission.deletion = auditedDeletionOf(submission.principal, request);
+  else if (request.type === 'redis-get') submission.gets = request;
   return authorized;
 }
 

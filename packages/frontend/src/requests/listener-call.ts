@@ -30,7 +30,7 @@ interface Origin {
 /** Carries requests to the cluster, with retries. A node retries them itself; a proxy leaves that to the client library. */
 export interface RequestRoute {
   /** @param repeated the request ID of an earlier write that this one retries */
-  send(outgoing: OutgoingRequest, timeoutMs: number, repeated?: Ticket): void;
+  send(call: ListenerCall, timeoutMs: number, repeated?: Ticket): void;
 }
 
 const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred repeatedly, and nothing was written' };
@@ -39,7 +39,7 @@ const deferred: Failure = { code: 'OVERLOADED', problem: 'the write was deferred
  * A request of a Redis or HTTP listener. On every `RequestRoute`, it checks that its clients still wait, and resubmits
  * itself if the leader defers it (replies `retry`).
  */
-export class OutgoingRequest implements WriteSender, RelayedSender {
+export class ListenerCall implements WriteSender, RelayedSender {
   /** May omit the source of its Lua scripts. After a deferral, it is replaced by a request that includes the source. */
   request: ListenerRequest;
   readonly principal: Principal;
@@ -108,10 +108,9 @@ export class OutgoingRequest implements WriteSender, RelayedSender {
     submit(nowMs);
   }
 
-  /** @param response undefined for a missing key */
-  reply(operation: Operation, response: Partial<EffectsResult> | undefined): void {
+  reply(operation: Operation, response: Partial<EffectsResult>): void {
     const nowMs = this.#clock.monotonicMs();
-    if (response?.outcome === 'retry') {
+    if (response.outcome === 'retry') {
       if ('fallbackInput' in this.request && this.request.fallbackInput !== undefined)
         this.request = { ...this.request, input: this.request.fallbackInput(), fallbackInput: undefined };
       if (nowMs < this.#deferredUntilMs) this.#submit?.(nowMs);
@@ -122,8 +121,7 @@ export class OutgoingRequest implements WriteSender, RelayedSender {
     // An `execute` batch may have run the commands of only some clients. Only the code that decodes the result knows
     // which, so that code calls `onProgress`.
     if (this.request.type !== 'execute') for (const sender of this.senders) sender.onProgress(nowMs);
-    if (response === undefined) this.#target.fail(0, { code: 'NOT_FOUND', id: '' });
-    else this.#target.reply(0, operation, response);
+    this.#target.reply(0, operation, response);
   }
 
   fail(failure: Failure): void {
