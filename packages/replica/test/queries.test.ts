@@ -110,6 +110,7 @@ describe('queries', () => {
     const backups = { read: async () => ({ chunk: null }) };
     const pageQueue = () => new PageQueue(new ManualClock(), () => undefined);
     queries = new Queries({
+      leases: { count: () => assert.fail(), askLeader: () => assert.fail() },
       machine: () => machine as unknown as SessionMachine,
       sweeper: sweeper as unknown as Sweeper,
       commands: commands as unknown as SystemCommands,

@@ -242,7 +242,7 @@ describe('the sequencer, while entries are unapplied,', () => {
   const barriers: Record<string, (leader: Awaited<ReturnType<typeof newLeader>>) => unknown> = {
     'a deletion by user': ({ sequencer }) => sequencer.propose(batch(1, { type: 'delete-by-user', user: 'u' })),
     'a write with a user limit': ({ sequencer }) => sequencer.propose(set(1, 0, 'other', { user: 'u', userLimit })),
-    'an entry that it has not appended itself': ({ append }) => append(set(1, 0, 'other')),
+    'a large entry': ({ append }) => append(batch(1, storeCommand('other', encodeValue('x'.repeat(300_000)), {}))),
     'an entry of an earlier term': ({ propose, raft }) => {
       propose(set(1, 0, 'other'));
       raft.term += 2;

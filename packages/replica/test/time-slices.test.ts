@@ -77,7 +77,7 @@ describe('the sequencer during a pause', () => {
 
   it('does not postpone a slice for which all writes were held', async () => {
     const { propose, flush, append, apply } = await saturatedLeader();
-    append(set(1, 10));
+    append(set(1, 10, 'n', { user: 'u', userLimit: { sessions: 1, whenFull: 'drop-oldest' } }));
     propose(increment(2), set(3, 1, 'session'));
     assert.deepEqual([flush(), apply(), flush()], [[1], 10, [2, 3]]);
   });

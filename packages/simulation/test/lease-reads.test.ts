@@ -92,6 +92,15 @@ describe('lease reads, in virtual time,', function () {
     assert.equal(items.length, 1);
   });
 
+  it("miss a key that has just expired on the leader, although the follower's time lags", async () => {
+    await begin({ cleanupIntervalMs: 0 });
+    const stored = await cluster.complete(cluster.requester(leader).store('short', 'v', { ttlMs: 200 }));
+    const { clusterClock } = leader.node?.replica ?? assert.fail();
+    await cluster.run((stored.expiresAt ?? 0) - clusterClock.nowMs() + 1);
+    const reads = [send(follower, 'GET', 'short'), cluster.requester(follower).get('short')];
+    assert.deepEqual(await cluster.complete(Promise.all(reads)), [null, undefined]);
+  });
+
   it('miss a key that has expired since the last entry', async () => {
     await begin({ cleanupIntervalMs: 0 });
     await cluster.complete(send(leader, 'SET', 'short', 'v', 'PX', '300'));

@@ -21,7 +21,8 @@ export interface LeaseReadsPorts extends Core, Pick<ReadRoundsPorts, 'appliedInd
  * passes all others to `ReadRounds`.
  *
  * Under a lease, this node's log has every committed entry, but it may not know which are committed. So the applied
- * state is current for exactly those keys that no unapplied entry may change.
+ * state is current for exactly those keys that no unapplied entry may change. A read is checked again when it runs,
+ * because only then are its keys and their expiry known.
  */
 export class LeaseReads {
   readonly #ports: LeaseReadsPorts;
@@ -48,19 +49,16 @@ export class LeaseReads {
     raft.useLease();
     if (raft.isLeader && reads.some(readsSession)) sequencer.slices.noteInteractive();
     const state = this.#state();
-    const served: WaitingRead[] = [];
+    const covered: WaitingRead[] = [];
     for (const read of reads) {
-      const ids = sessionIdsOf(read.query);
-      if (state === 'current' || (state === 'pending' && ids?.every((id) => this.isCurrent(id, raft.term)))) {
-        this.count();
-        served.push(read);
-      } else if (state === 'pending' && ids === undefined) served.push({ ...read, leaseTerm: raft.term });
-      else this.askLeader(read);
+      const isPending = sessionIdsOf(read.query)?.some((id) => !this.isCurrent(id, raft.term)) === true;
+      if (state === 'unknown' || isPending) this.askLeader(read);
+      else covered.push({ ...read, leaseTerm: raft.term });
     }
     // The leader may have treated a session as expired at the time of an entry that is still unapplied here.
     const nowMs = Math.max(clusterClock.nowMs(), state === 'pending' ? sequencer.pending.timeMs : 0);
-    prepare?.(served);
-    for (const read of served) serve(read, nowMs);
+    prepare?.(covered);
+    for (const read of covered) serve(read, nowMs);
   }
 
   /** Whether a read that the lease covered in `term` may use this key's applied state. */

@@ -21,6 +21,7 @@ import {
   type SessionRecord,
 } from '@holdfast/sessions';
 import type { ReadCounter } from '../maintenance/read-counter.ts';
+import { mayHaveExpired } from './clock-lag.ts';
 import { asFailure } from './read-failures.ts';
 import type { ReadPacer } from './read-pacer.ts';
 
@@ -51,8 +52,8 @@ export class MachineView implements QueryView {
   isCounted = false;
   /** If set, called instead of counting a session's first read. */
   onFirstRead: ((record: SessionRecord) => void) | undefined;
-  /** Set if the result may be discarded. It receives the IDs that the query looks up, and the read counts to raise. */
-  tentative: { readonly ids: string[]; readonly counts: (() => void)[] } | undefined;
+  /** Set for a lease read, whose result may be discarded. It receives the IDs looked up, and the read counts to raise. */
+  tentative: { readonly ids: string[]; readonly counts: (() => void)[]; mayHaveExpired: boolean } | undefined;
   /** If set, `readValue` may throw `ValueTooLargeNow`. */
   pacer: ReadPacer | undefined;
   readonly #machine: SessionMachine;
@@ -174,7 +175,9 @@ export class MachineView implements QueryView {
   #get(id: string): SessionRecord | undefined {
     this.tentative?.ids.push(id);
     try {
-      return (this.#overlay ?? this.#machine).get(id);
+      const record = (this.#overlay ?? this.#machine).get(id);
+      if (this.tentative && record && mayHaveExpired(record, this.nowMs)) this.tentative.mayHaveExpired = true;
+      return record;
     } catch (error) {
       throw new RequestError(asFailure(error));
     }

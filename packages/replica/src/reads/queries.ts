@@ -23,7 +23,9 @@ import type { ReadCounter } from '../maintenance/read-counter.ts';
 import type { Sweeper } from '../maintenance/sweeper.ts';
 import type { Backups } from '../state/backups.ts';
 import type { SystemCommands } from '../writes/system-commands.ts';
+import { mayHaveExpired } from './clock-lag.ts';
 import { ExpiryWaits } from './expiry-waits.ts';
+import type { LeaseReads } from './lease-reads.ts';
 import { memberPage } from './member-page.ts';
 import type { PageQueue } from './page-queue.ts';
 import { asFailure, asReadFailure, COMMAND_TIMEOUT_MS, isEngineFailure } from './read-failures.ts';
@@ -39,6 +41,7 @@ export interface QueriesPorts {
   readonly sweeper: Sweeper;
   readonly commands: SystemCommands;
   readonly accesses: ReadCounter;
+  readonly leases: Pick<LeaseReads, 'count' | 'askLeader'>;
   readonly views: ViewReads;
   readonly pacer: ReadPacer;
   readonly pages: Readonly<Record<'scans' | 'users', PageQueue>>;
@@ -147,9 +150,16 @@ export class Queries {
   }
 
   #serveSession(read: WaitingRead, query: SessionQuery, nowMs: number): void {
-    const { accesses } = this.#ports;
+    const { accesses, leases } = this.#ports;
     const machine = this.#ports.machine();
     const record = machine.get(query.id);
+    if (read.leaseTerm !== undefined) {
+      if (record !== undefined && mayHaveExpired(record, nowMs)) {
+        leases.askLeader(read);
+        return;
+      }
+      if (read.isCounted !== true) leases.count();
+    }
     if (record !== undefined && !isLive(record, Math.max(nowMs, machine.logTimeMs))) {
       const found = { ids: [query.id], isAheadOfLog: isLive(record, machine.logTimeMs), nowMs };
       if (!this.#expiries.hold(read, found)) notFound(read, query.id);

@@ -59,7 +59,7 @@ export interface WaitingRead {
   readonly isCounted?: boolean;
   /** How often it has waited for the removal of expired sessions. */
   readonly removals?: number;
-  /** Set if a lease covered the read in this term, except for the keys of unapplied entries, which it must be checked for. */
+  /** Set if a lease covered the read in this term, unless it finds a key that is being written or about to expire. */
   readonly leaseTerm?: number | undefined;
 }
 

@@ -70,6 +70,7 @@ export class Reads {
       sweeper,
       commands,
       accesses,
+      leases,
       views: new ViewReads({ clock, machine, accesses, pacer, leases, notReady, announceStall }),
       pacer,
       pages: { scans: new PageQueue(clock, notReady), users: new PageQueue(clock, notReady) },

@@ -86,7 +86,7 @@ export class ViewReads {
     view.isCounted = read.isCounted === true;
     view.pacer = pacer;
     view.isStallAnnounced = isStallAnnounced;
-    if (read.leaseTerm !== undefined) view.tentative = { ids: [], counts: [] };
+    if (read.leaseTerm !== undefined) view.tentative = { ids: [], counts: [], mayHaveExpired: false };
     let failure = notReady();
     let response = {};
     try {
@@ -119,6 +119,7 @@ export class ViewReads {
     if (tentative === undefined) return true;
     const { leases } = this.#ports;
     if (tentative.ids.length === 0) return false;
+    if (tentative.mayHaveExpired) return false;
     if (!tentative.ids.every((id) => leases.isCurrent(id, leaseTerm))) return false;
     for (const count of tentative.counts) count();
     if (isCounted !== true) leases.count();

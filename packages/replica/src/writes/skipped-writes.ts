@@ -64,13 +64,16 @@ export class SkippedWrites {
     if (waitingMax.isReachedBy(this.#waiting.size) || this.#mayBePending(key)) return false;
     const waiting = { key, done };
     let isSkipped = false;
-    const read: ViewQuery['read'] = ({ nowMs }) => {
-      const record = this.#waiting.has(waiting) ? this.#unchangedRecord(write, nowMs) : undefined;
-      if (record === undefined) return {};
-      isSkipped = true;
-      accesses.see(record, nowMs);
-      machine().policies.policyOf(write.id)?.countSkip();
+    const read: ViewQuery['read'] = (view) => {
+      const isFound = view.read(write.id, false) !== null;
+      const record = isFound && this.#waiting.has(waiting) ? this.#unchangedRecord(write, view.nowMs) : undefined;
+      isSkipped = record !== undefined;
+      if (record !== undefined) accesses.see(record, view.nowMs);
       return {};
+    };
+    const reply = (): void => {
+      if (isSkipped) machine().policies.policyOf(write.id)?.countSkip();
+      this.#end(waiting, isSkipped);
     };
     const fail = (): void => {
       readMs.hits += 1;
@@ -80,7 +83,7 @@ export class SkippedWrites {
     reads.submit({
       query: { type: 'view', stale: false, commands: 0, ids: [write.id], read },
       deadlineMs: clock.monotonicMs() + readMs.value,
-      target: { reply: () => this.#end(waiting, isSkipped), fail },
+      target: { reply, fail },
       number: 0,
     });
     return true;

@@ -1,4 +1,5 @@
 import type { Principal } from '@holdfast/frontend';
+import { FOLLOWER_LEASE_MS } from '@holdfast/replica';
 import type { Machine } from '../cluster/machine.ts';
 import type { Window } from '../model/replies.ts';
 import type { World } from '../world/world.ts';
@@ -48,6 +49,7 @@ export function beginWindow(world: World): () => Window {
     const to = model.history.position;
     // After a leader change, drop the bounds on time, because the leaders' clocks may differ.
     if (world.leader !== leader) return { from, to, earliestMs: 0 };
-    return { from, to, earliestMs, latestMs: clusterTimeMs() ?? Number.POSITIVE_INFINITY };
+    const lagMs = world.profile.leaseReads ? FOLLOWER_LEASE_MS : 0;
+    return { from, to, earliestMs, lagMs, latestMs: clusterTimeMs() ?? Number.POSITIVE_INFINITY };
   };
 }

@@ -36,6 +36,8 @@ export interface Window {
   readonly earliestMs: number;
   /** The cluster's time when the call ended, if known. */
   readonly latestMs?: number;
+  /** With lease reads, a TTL may be this much too high, because a follower's time lags. */
+  readonly lagMs?: number;
 }
 
 /** Maps each watched key to the latest position at which its WATCH may have taken effect. */
@@ -150,7 +152,9 @@ export function checkReply(
     isSkipped = keyspace.written.length > 0 && maySkip(state, unit, keyspace, window.latestMs ?? 1 / 0);
     return isSkipped || keyspace.written.length === 0;
   };
-  const read = application?.hasWritten ? undefined : firstFit(model, window, isRead);
+  const lagMs = unit.commands.flat().some((word) => /^p?ttl$/i.test(`${word}`)) ? (window.lagMs ?? 0) : 0;
+  const lagging = { ...window, earliestMs: window.earliestMs - lagMs };
+  const read = application?.hasWritten ? undefined : firstFit(model, lagging, isRead);
   if (isSkipped) model.policies.counts.skippedWrites += 1;
   const position = Math.min(application?.order ?? 1 / 0, read ?? 1 / 0);
   if (position === 1 / 0) throw unexplained(unit.commands, actual, expected, window);

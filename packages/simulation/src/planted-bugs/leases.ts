@@ -73,11 +73,7 @@ export const leaseBugs: readonly PlantedBug[] = [
     find: 'series?.id !== context',
     replace: 'series === null',
   }),
-  without('read of a pending key', 'unapplied entries', {
-    file: reads,
-    find: 'ids?.every((id) => this.isCurrent(id, raft.term))',
-    replace: 'ids !== undefined',
-  }),
+  without('read of a pending key', 'unapplied entries', { file: reads, find: ' || isPending)', replace: ')' }),
   without('command that reads a pending key', 'unapplied entries', {
     file: views,
     find: 'leases.isCurrent(id, leaseTerm)',
@@ -92,6 +88,11 @@ export const leaseBugs: readonly PlantedBug[] = [
     file: views,
     find: '    if (tentative.ids.length === 0) return false;\n',
     replace: '',
+  }),
+  without('read of a session that is about to expire', 'log time', {
+    file: 'packages/replica/src/reads/clock-lag.ts',
+    find: 'nowMs + CLOCK_LAG_MAX_MS',
+    replace: 'nowMs',
   }),
   without('expiry by the last applied entry', 'log time', {
     file: reads,
