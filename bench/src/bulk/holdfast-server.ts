@@ -2,7 +2,9 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { Client } from '@holdfast/client';
+import { Redis } from 'ioredis';
 import { Program } from '../../../e2e/src/program.ts';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { idAt, probeId, ttlMs, userAt, valueAt } from './dataset.ts';
 import type { Server } from './server.ts';
 
@@ -19,6 +21,7 @@ export class HoldfastServer implements Server {
   readonly port: number;
   readonly #settings: HoldfastSettings;
   readonly #address: string;
+  #redisPort = 0;
   #preload: readonly string[] = [];
   #program: Program | undefined;
   #client: Client | undefined;
@@ -40,7 +43,9 @@ export class HoldfastServer implements Server {
 
   async start(source?: Server): Promise<void> {
     const { sessionMemory } = this.#settings;
+    this.#redisPort = await freePort();
     this.#program = this.#run('start', [
+      ...['--redis', `127.0.0.1:${this.#redisPort}`],
       ...['--name', basename(this.directory), '--data', this.directory, '--listen', this.#address],
       ...(sessionMemory === undefined ? [] : ['--session-memory', sessionMemory]),
       ...(source === undefined ? [] : ['--join', `127.0.0.1:${source.port}`]),
@@ -92,6 +97,11 @@ export class HoldfastServer implements Server {
 
   async count(): Promise<number> {
     return (await this.client.stats()).totalSessions;
+  }
+
+  flush(): Promise<unknown> {
+    const redis = new Redis(this.#redisPort, '127.0.0.1', { enableReadyCheck: false });
+    return redis.flushdb('SYNC').finally(() => redis.disconnect());
   }
 
   backUp(directory: string): Promise<void> {

@@ -7,7 +7,19 @@ const systemNames = ['holdfast', 'other', 'redis'] as const;
 export type SystemName = (typeof systemNames)[number];
 
 /** In the order in which they run. */
-const paths = ['crash', 'stop', 'start', 'backup', 'join', 'restore', 'replace', 'expiry', 'reclaim', 'merge'] as const;
+const paths = [
+  'crash',
+  'stop',
+  'start',
+  'backup',
+  'join',
+  'restore',
+  'replace',
+  'expiry',
+  'reclaim',
+  'merge',
+  'flush',
+] as const;
 export type Path = (typeof paths)[number];
 
 export interface Options {
@@ -32,7 +44,7 @@ export const usage = `usage: npm run bench:bulk -- [options]
   --beside DIR           also measure another built clone, as "other"
   --systems LIST         any of ${systemNames.join(',')} (default: all that are available)
   --paths LIST           any of ${paths.join(',')}
-                         (default all; Redis skips the last four)
+                         (default all; Redis skips replace, expiry, reclaim and merge)
   --session-memory SIZE  passed to every Holdfast node
   --encryption           encrypt Holdfast's data and backups
   --reclaim-seconds N    how long to wait for disk space after the expiry (default 600)

@@ -63,6 +63,10 @@ export class RedisServer implements Server {
     return this.#redis.dbsize();
   }
 
+  flush(): Promise<unknown> {
+    return this.#redis.flushdb('SYNC');
+  }
+
   /** Redis refuses `BGSAVE` while it rewrites its append-only file. */
   prepareBackup(): Promise<void> {
     return this.#untilInfo('aof_rewrite_in_progress:0');

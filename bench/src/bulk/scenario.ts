@@ -158,6 +158,14 @@ export class Scenario {
     await verify(server, total);
   }
 
+  async flush(): Promise<void> {
+    const server = await this.#running();
+    this.#populated = undefined;
+    await this.#measure('flush', server.directory, () => server.flush(), server);
+    await server.storeProbe();
+    await verify(server, 0);
+  }
+
   /** @param serving a server that keeps running during the work */
   async #measure(
     path: Metrics['path'],

@@ -21,4 +21,6 @@ export interface Server {
   backUp(directory: string): Promise<void>;
   /** Restores into this running, empty server. */
   restore(directory: string): Promise<void>;
+  /** Sends `FLUSHDB SYNC`. */
+  flush(): Promise<unknown>;
 }

@@ -14,10 +14,39 @@ const OK = Buffer.from('+OK\r\n');
 const WAIT = encodeCommand('WAIT', '1', '0');
 const WAIT_REPLY_BYTES = ':1\r\n'.length;
 
+/** Finds the end of one request's replies. */
+export interface ReplyReader {
+  readonly isDone: boolean;
+  /** Returns where it stopped. @throws {Error} if the reply is wrong */
+  read(bytes: Buffer, at: number): number;
+}
+
+class ExactReply implements ReplyReader {
+  readonly #reply: Buffer;
+  readonly #totalBytes: number;
+  #receivedBytes = 0;
+
+  constructor(reply: Buffer, uncheckedBytes: number) {
+    this.#reply = reply;
+    this.#totalBytes = reply.length + uncheckedBytes;
+  }
+
+  get isDone(): boolean {
+    return this.#receivedBytes === this.#totalBytes;
+  }
+
+  read(bytes: Buffer, at: number): number {
+    const expected = this.#reply.subarray(this.#receivedBytes, this.#receivedBytes + bytes.length - at);
+    if (!expected.equals(bytes.subarray(at, at + expected.length)))
+      throw new Error(`unexpected reply: ${JSON.stringify(bytes.toString('latin1', at, at + 200))}`);
+    const taken = Math.min(bytes.length - at, this.#totalBytes - this.#receivedBytes);
+    this.#receivedBytes += taken;
+    return at + taken;
+  }
+}
+
 interface Exchange {
-  readonly reply: Buffer;
-  readonly totalBytes: number;
-  receivedBytes: number;
+  readonly reader: ReplyReader;
   resolve(): void;
   reject(error: Error): void;
 }
@@ -56,15 +85,19 @@ export class RedisConnection {
    * @throws {Error} unless the server sends exactly `reply`; the connection then stays closed
    */
   exchange(commands: string, reply: Buffer, waits: boolean): Promise<void> {
+    return this.send(waits ? commands + WAIT : commands, new ExactReply(reply, waits ? WAIT_REPLY_BYTES : 0));
+  }
+
+  /** Like `exchange`, for replies that vary, or for another protocol. */
+  send(request: string, reader: ReplyReader): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
-      const totalBytes = reply.length + (waits ? WAIT_REPLY_BYTES : 0);
-      this.#exchanges.push({ reply, totalBytes, receivedBytes: 0, resolve, reject });
+      this.#exchanges.push({ reader, resolve, reject });
       if (this.#isShared && this.#socket.writableCorked === 0) {
         this.#socket.cork();
         setImmediate(() => this.#socket.uncork());
       }
-      this.#socket.write(waits ? commands + WAIT : commands, 'latin1');
+      this.#socket.write(request, 'latin1');
     });
   }
 
@@ -73,17 +106,15 @@ export class RedisConnection {
   }
 
   #receive(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
-      const [exchange] = this.#exchanges;
-      const expected = exchange?.reply.subarray(exchange.receivedBytes, exchange.receivedBytes + bytes.length - at);
-      if (exchange === undefined || expected?.equals(bytes.subarray(at, at + expected.length)) !== true) {
-        this.#fail(new Error(`unexpected reply: ${JSON.stringify(bytes.toString('latin1', at, at + 200))}`));
-        return;
+    try {
+      for (let at = 0; at < bytes.length; ) {
+        const reader = this.#exchanges[0]?.reader;
+        if (reader === undefined) throw new Error(`unexpected reply: ${bytes.toString('latin1', at, at + 200)}`);
+        at = reader.read(bytes, at);
+        if (reader.isDone) this.#exchanges.shift()?.resolve();
       }
-      const taken = Math.min(bytes.length - at, exchange.totalBytes - exchange.receivedBytes);
-      at += taken;
-      exchange.receivedBytes += taken;
-      if (exchange.receivedBytes === exchange.totalBytes) this.#exchanges.shift()?.resolve();
+    } catch (error) {
+      this.#fail(error as Error);
     }
   }
 
