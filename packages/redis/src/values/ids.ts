@@ -54,6 +54,11 @@ export function fieldNameOf(field: Buffer, isStored?: (name: string) => boolean)
   return plain !== undefined && isStored?.(plain) ? plain : name;
 }
 
+/** False if `fieldOf` returns these bytes for the name that they encode. */
+export function mayBeEscaped(name: Buffer): boolean {
+  return name[0] === LAST_SIGN || name[0] === ESCAPED_PROTO.charCodeAt(0);
+}
+
 export function fieldOf(name: string): Buffer {
   return bytesOfName(name === ESCAPED_PROTO ? '__proto__' : name);
 }

@@ -45,9 +45,9 @@ export function textIn(value: Uint8Array): Uint8Array | undefined {
 
 /** Returns any value as a Redis string. Numbers and objects stored by non-Redis clients become JSON. */
 export function decodeText(value: Uint8Array): Buffer {
-  const text = textIn(value);
-  if (text !== undefined) return Buffer.from(text.buffer, text.byteOffset, text.length);
-  return nativeText(decodeStored(value));
+  const headBytes = stringHeadBytes(value[0] ?? 0xc0);
+  if (headBytes === undefined) return nativeText(decodeStored(value));
+  return Buffer.from(value.buffer, value.byteOffset + headBytes, value.length - headBytes);
 }
 
 export function nativeText(value: unknown): Buffer {

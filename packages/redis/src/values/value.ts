@@ -10,7 +10,7 @@ import {
   textOfBytes,
 } from '@holdfast/protocol';
 import { ReplyError } from '../protocol/reply.ts';
-import { fieldNameOf, fieldOf } from './ids.ts';
+import { fieldNameOf, fieldOf, mayBeEscaped } from './ids.ts';
 import { NativeArray } from './native-array.ts';
 import { decodeText, encodeString, encodeText, nativeText, textsIn } from './text-value.ts';
 
@@ -31,7 +31,8 @@ export function encodeField(field: Buffer, tree?: Pick<Collection, 'has'>): Uint
 }
 
 export function decodeField(name: Uint8Array): Buffer {
-  return fieldOf(decodeText(name).toString());
+  const text = decodeText(name);
+  return mayBeEscaped(text) ? fieldOf(text.toString()) : text;
 }
 
 export function typeOf(data: Uint8Array): ValueType {

@@ -7,12 +7,14 @@
  * score, and their members stay in the index until those subtrees are freed. An index entry therefore counts only if
  * the tree by score has it too.
  */
+import { copyBytes } from '@holdfast/base';
 import {
   type Collection,
   type CollectionKind,
   type CollectionMember,
   invalid,
   type MemberChange,
+  pooledBytes,
   pooledCopy,
   STREAM_ROW_OVERHEAD_BYTES,
   streamRowScore,
@@ -193,7 +195,12 @@ export class PagedCollection implements Collection {
   }
 
   #copy(leaf: Page, at: number, part: Part): Uint8Array {
-    return leaf.lengthOf(at, part) === 0 ? none : pooledCopy(this.pager.content(leaf, at, part));
+    const length = leaf.lengthOf(at, part);
+    if (length === 0) return none;
+    if (leaf.overflowOf(at, part) !== undefined) return pooledCopy(this.pager.content(leaf, at, part));
+    const [copy, start] = [pooledBytes(length), leaf.startOf(at, part)];
+    copyBytes(leaf.buffer, start, start + length, copy, 0);
+    return copy;
   }
 }
 
