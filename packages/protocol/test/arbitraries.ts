@@ -209,8 +209,9 @@ export const query: fc.Arbitrary<Query> = fc.oneof(
       limit: fc.integer({ min: 1, max: 10_000 }),
       cursor: fc.option(id),
       withData: fc.boolean(),
+      idsOnly: fc.boolean(),
     })
-    .map(({ withData, ...rest }) => (withData ? { ...rest, withData } : rest)),
+    .map(({ withData, idsOnly, ...rest }) => ({ ...rest, ...(withData && { withData }), ...(idsOnly && { idsOnly }) })),
   fc.record({ type: fc.constant('count' as const), filter }),
   fc.record({
     type: fc.constantFrom(

@@ -34,9 +34,9 @@ import { logicalBytes } from './records/session-record.ts';
 import { heldIndices } from './restore/backup-holds.ts';
 import { RestoreStaging } from './restore/restore-staging.ts';
 import { deletionRecords, Restores } from './restore/restores.ts';
-import { Census, type CountVisitor } from './scans/census.ts';
+import { Census } from './scans/census.ts';
 import { DueFinder } from './scans/due-finder.ts';
-import { Lister, type ListPage } from './scans/lister.ts';
+import { type HeadVisitor, Lister, type ListPage } from './scans/lister.ts';
 import { stageSnapshot } from './snapshots/snapshot-install.ts';
 import {
   type ReadingPorts,
@@ -348,12 +348,12 @@ export class SessionMachine {
    * @param nowMs the time at which expiry is judged
    * @throws {RequestError} NOT_READY; VALIDATION for a cursor that is malformed, or from another cluster or filter
    */
-  async list(page: ListPage, nowMs = this.#state.logTimeMs): Promise<Answers['list']> {
+  async list(page: ListPage, nowMs = this.#state.logTimeMs, visit?: HeadVisitor): Promise<Answers['list']> {
     this.#refuseScans();
-    return this.#lister.list(page, nowMs);
+    return this.#lister.list(page, nowMs, visit);
   }
 
-  count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs, visit?: CountVisitor): Promise<number> {
+  count(filter: ListFilter = {}, nowMs = this.#state.logTimeMs, visit?: HeadVisitor): Promise<number> {
     return this.census.count(filter, nowMs, visit);
   }
 

@@ -22,6 +22,8 @@ describe('a list by prefix, which skips the rest of each shard', () => {
       let cursor: string | null = null;
       do {
         const page = await node.machine.list({ filter: { prefix }, limit: 280, cursor });
+        const short = await node.machine.list({ filter: { prefix }, limit: 280, cursor, idsOnly: true });
+        assert.deepEqual(short, { items: [], cursor: page.cursor, ids: page.items.map(({ id }) => id) });
         listed.push(...page.items.map(({ id }) => id));
         cursor = page.cursor;
       } while (cursor !== null);

@@ -27,7 +27,7 @@ interface ScanRange {
   /** The hash of a session's user or tag. The scan may skip rows without it. */
   readonly labelHash?: number | undefined;
   /** The maximum number of results in each batch that `scan` yields. */
-  readonly sliceLength?: number;
+  readonly sliceLength?: number | undefined;
   /** A table with the same partitions. Each row is visited together with that table's row of the same key. */
   readonly join?: TableView | undefined;
 }
@@ -196,9 +196,9 @@ export class TableView {
     const { to } = range;
     const deleted = new Set<number>();
     const isWanted = (entries: Entries, address: Address) =>
-      !this.#resolveDeletion(address, deleted) &&
       entries.compareKey(address, from) >= 0 &&
-      (to === undefined || entries.compareKey(address, to) < 0);
+      (to === undefined || entries.compareKey(address, to) < 0) &&
+      !this.#resolveDeletion(address, deleted);
     const lists = this.#frozen?.changes?.lists[partition];
     const changed = lists === undefined ? [] : await changeCursors(this.#table, lists, pacer, isWanted);
     return new MergeCursor([...changed, ...runs.map((run) => run.seek(partition, from, deleted))]);

@@ -1,6 +1,6 @@
 import type { ClientApi } from '@holdfast/client';
 import type { Principal, Requester } from '@holdfast/frontend';
-import type { Answers, ListItem } from '@holdfast/protocol';
+import type { Answers } from '@holdfast/protocol';
 import type { WaitQueue } from '../blocking/waiter.ts';
 import type { SharedState } from '../cluster/shared-state.ts';
 import type { Call } from '../commands/call.ts';
@@ -48,8 +48,8 @@ export interface ClusterAccess {
 
   /** Returns the revision and expiry times that WATCH records for these keys. */
   watch(requester: Requester, ids: readonly string[]): Promise<Answers['redis-watch']>;
-  /** Keeps the items whose Redis type is `type`. */
-  ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]>;
+  /** Keeps the keys whose Redis type is `type`. */
+  ofType(requester: Requester, ids: readonly string[], type: string): Promise<readonly string[]>;
   /**
    * Reads the sizes of the keys that blocking pops wait for.
    * @param newcomers the clients that have just begun to wait; a proxy first subscribes to key changes, so that they

@@ -2,7 +2,6 @@ import { localPrincipal, Requester, type RequestService } from '@holdfast/fronte
 import {
   type Answers,
   isRequestError,
-  type ListItem,
   type MessageId,
   type StateView,
   timeouts,
@@ -75,11 +74,11 @@ export class LocalAccess implements ClusterAccess {
     return readView(requester, (view) => watchedIn(view, ids));
   }
 
-  ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]> {
-    const select = (view: StateView): ListItem[] =>
-      items.filter(({ id, data }) => {
-        const found = view.read(id, false);
-        return found !== null && (found.collectionKind ?? (data && typeOf(data))) === type;
+  ofType(requester: Requester, ids: readonly string[], type: string): Promise<readonly string[]> {
+    const select = (view: StateView): string[] =>
+      ids.filter((id) => {
+        const found = view.read(id, true, false);
+        return (found?.collectionKind ?? (found?.data && typeOf(found.data))) === type;
       });
     return readView(requester, select, { commands: 0 });
   }

@@ -1,5 +1,5 @@
 import { mayUseKey } from '@holdfast/frontend';
-import { type Answers, type ListItem, limits, utf8Bytes } from '@holdfast/protocol';
+import { type Answers, limits, type RequestOf, sinceVersion, utf8Bytes } from '@holdfast/protocol';
 import { readView } from '../execution/requests.ts';
 import { EncodedReply, ReplyError } from '../protocol/reply.ts';
 import { ReplyWriter } from '../protocol/reply-writer.ts';
@@ -7,7 +7,8 @@ import { keyOf, prefixesOf } from '../values/ids.ts';
 import type { Database } from './definition.ts';
 import { checkPattern, literalStart, MatchBudget } from './glob.ts';
 
-const PAGE_SIZE = 1_000;
+type Page = Answers['list'];
+type PageQuery = Pick<RequestOf<'list'>, 'limit' | 'withData' | 'idsOnly'>;
 
 export interface Search {
   readonly pattern: Buffer;
@@ -16,28 +17,6 @@ export interface Search {
 }
 
 export const everything: Search = { pattern: Buffer.from('*'), type: undefined };
-
-export function keysIn(items: readonly ListItem[], { number }: Database, { pattern }: Search): Buffer[] {
-  const keys: Buffer[] = [];
-  const budget = new MatchBudget();
-  for (const { id } of items) {
-    const key = keyOf(number, id);
-    if (key !== undefined && budget.matchesKey(pattern, key)) keys.push(key);
-  }
-  return keys;
-}
-
-/**
- * Keeps the items of the searched type. It asks the cluster, because a listing may omit a collection's data, and shows
- * sets, lists and sorted sets all as arrays.
- */
-export async function ofType(
-  items: readonly ListItem[],
-  { requester, cluster }: Database,
-  { type }: Search,
-): Promise<readonly ListItem[]> {
-  return type === undefined ? items : cluster.ofType(requester, items, type);
-}
 
 /**
  * Keys are stored under IDs. Returns the ID prefixes that cover the matching keys that the caller may access, omitting
@@ -55,17 +34,43 @@ export function prefixesFor(
   return prefixesOf(number, longer).filter((prefix) => utf8Bytes(prefix) <= limits.idBytesMax);
 }
 
+/** The query for a page of a search. With a type, it has the data, whose size limits the keys that `keysIn` reads. */
+export function queryFor({ requester }: Database, { type }: Search, limit: number): PageQuery {
+  const hasIds = requester.service.state.committed().version >= sinceVersion.listedIds;
+  return type === undefined ? { limit, idsOnly: hasIds || undefined } : { limit, withData: true };
+}
+
+export function pageOf(
+  { requester }: Database,
+  query: PageQuery,
+  prefix: string,
+  cursor: string | null,
+): Promise<Page> {
+  return requester.request({ type: 'list', ...query, filter: { prefix }, cursor });
+}
+
 /** Lists all keys that the search may match. Those that are created meanwhile may be included or not. */
-export async function* pagesOf(database: Database, search: Search): AsyncGenerator<readonly ListItem[], undefined> {
-  const withData = search.type !== undefined;
+export async function* pagesOf(database: Database, search: Search, query: PageQuery): AsyncGenerator<Page, undefined> {
   for (const prefix of prefixesFor(database, search)) {
     let cursor: string | null = null;
     do {
-      const page: Answers['list'] = await database.requester.list({ prefix }, { limit: PAGE_SIZE, cursor, withData });
-      yield page.items;
+      const page: Page = await pageOf(database, query, prefix, cursor);
+      yield page;
       cursor = page.cursor;
     } while (cursor !== null);
   }
+}
+
+export async function keysIn(page: Page, { requester, cluster, number }: Database, search: Search): Promise<Buffer[]> {
+  const ids = page.ids ?? page.items.map(({ id }) => id);
+  const keys: Buffer[] = [];
+  const budget = new MatchBudget();
+  // Only the cluster knows the types: a listing may omit a collection's data, and shows sets and lists alike.
+  for (const id of search.type === undefined ? ids : await cluster.ofType(requester, ids, search.type)) {
+    const key = keyOf(number, id);
+    if (key !== undefined && budget.matchesKey(search.pattern, key)) keys.push(key);
+  }
+  return keys;
 }
 
 /** One pass over the local replica, once that is up to date. */
@@ -95,9 +100,8 @@ export async function allKeys(database: Database, search: Search): Promise<Encod
   };
   if (search.type === undefined && database.cluster.hasLocalState) await visitLocalKeys(database, search, add);
   else {
-    for await (const items of pagesOf(database, search)) {
-      for (const key of keysIn(await ofType(items, database, search), database, search)) add(key);
-    }
+    for await (const page of pagesOf(database, search, queryFor(database, search, limits.listLimitMax)))
+      (await keysIn(page, database, search)).forEach(add);
   }
   return new EncodedReply(Buffer.concat([Buffer.from(`*${count}\r\n`), writer.take()]));
 }

@@ -3,7 +3,7 @@ import type { ScanPosition } from '../cluster/scan-cursors.ts';
 import { type Reply, ReplyError } from '../protocol/reply.ts';
 import type { Database } from './definition.ts';
 import { SYNTAX_ERROR } from './expiry-options.ts';
-import { allKeys, everything, keysIn, ofType, prefixesFor, type Search } from './key-search.ts';
+import { allKeys, everything, keysIn, pageOf, prefixesFor, queryFor, type Search } from './key-search.ts';
 import { requireInteger } from './numbers-in-text.ts';
 
 interface ScanOptions extends Search {
@@ -45,6 +45,21 @@ export async function scan(database: Database, args: readonly Buffer[]): Promise
   return [next === undefined ? '0' : String(cursors.issue(next, hasRestarted || page === undefined)), found];
 }
 
+/** Picks among the keys that follow those of the last call. Redis does not promise a uniform distribution either. */
+export async function randomkey(database: Database): Promise<Reply> {
+  // No client can name a negative cursor.
+  const [{ cache }, number] = [database.cursors, -1 - database.number];
+  let position = cache.get(number) ?? start;
+  for (let count = 32, isWhole = false; ; count *= 2) {
+    isWhole ||= position === start;
+    const page = await scanFrom(database, { ...everything, count }, position).catch(ignoreForeignCursor);
+    position = page?.next ?? start;
+    cache.set(number, position);
+    const key = page?.found[Math.floor(Math.random() * page.found.length)];
+    if (key !== undefined || (isWhole && position === start)) return key ?? null;
+  }
+}
+
 /** Treats a cursor as unknown if it belongs to a scan of another database or key prefix. */
 function ignoreForeignCursor(error: unknown): undefined {
   if (!isRequestError(error) || error.code !== 'VALIDATION') throw error;
@@ -61,11 +76,10 @@ async function scanFrom(
   let { prefix, cursor } = position;
   for (; prefix < prefixes.length; prefix += 1) {
     if (left <= 0) return { found, next: { prefix, cursor } };
-    const filter = { prefix: prefixes[prefix] ?? '' };
-    const page = await database.requester.list(filter, { limit: left, cursor, withData: options.type !== undefined });
-    found.push(...keysIn(await ofType(page.items, database, options), database, options));
+    const page = await pageOf(database, queryFor(database, options, left), prefixes[prefix] ?? '', cursor);
+    found.push(...(await keysIn(page, database, options)));
     if (page.cursor !== null) return { found, next: { prefix, cursor: page.cursor } };
-    left -= page.items.length;
+    left -= (page.ids ?? page.items).length;
     cursor = null;
   }
   return { found, next: undefined };

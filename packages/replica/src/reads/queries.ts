@@ -265,11 +265,12 @@ export class Queries {
       case 'list':
         return this.#list(query, nowMs);
       case 'count': {
-        // An unfiltered count comes from running totals, which include expired sessions that are not yet swept. If any
-        // remain, pass an empty prefix. That forces a scan, which skips them.
+        // Whole databases are counted from running totals, which include expired sessions that are not yet swept. If
+        // any remain, add a condition that always holds. That forces a scan, which skips them.
         const isSwept = await sweeper.catchUp(nowMs);
+        const { filter } = query;
         return {
-          count: await machine().count(isSwept ? query.filter : { ...query.filter, prefix: query.filter.prefix ?? '' }),
+          count: await machine().count(isSwept ? filter : { ...filter, sizeBytesMin: filter.sizeBytesMin ?? 0 }),
         };
       }
       case 'stats': {
@@ -282,8 +283,11 @@ export class Queries {
   /** If a listed session has expired by `nowMs`, logs an entry that makes the expiry final, and lists again. */
   async #list(query: RequestOf<'list'>, nowMs: number): Promise<Answers['list']> {
     const { machine, commands } = this.#ports;
-    const page = await machine().list(query);
-    if (page.items.every(({ metadata: { expiresAt } }) => expiresAt === null || expiresAt > nowMs)) return page;
+    let hasExpired = false;
+    const page = await machine().list(query, undefined, (_id, { expiresAt }) => {
+      hasExpired ||= expiresAt !== null && expiresAt <= nowMs;
+    });
+    if (!hasExpired) return page;
     await commands.passTime(COMMAND_TIMEOUT_MS);
     return machine().list(query);
   }

@@ -52,7 +52,7 @@ export function runEffects(context: Context, command: RequestOf<'effects'>): Rep
 }
 
 function withCauses(context: Context, command: RequestOf<'effects'>): Context {
-  const renamedIds = new Set(command.causes.flatMap(({ id, cause }) => (cause === 'rename_to' ? id : [])));
+  const renamedIds = new Set(command.causes.filter(({ cause }) => cause === 'rename_to').map(({ id }) => id));
   return { ...context, causeOfDelete: causeInEffects(command), renamedIds };
 }
 

@@ -37,7 +37,7 @@ export function causeInEffects({ operations, causes }: Pick<Effects, 'operations
   let byKey: Map<string, string> | undefined;
   let movedUsers: Set<string | null> | undefined;
   return ({ id, user }) => {
-    byKey ??= new Map(causes.flatMap((each) => (each.cause === 'dropped' ? [] : [[each.id, each.cause]])));
+    byKey ??= new Map(causes.filter(({ cause }) => cause !== 'dropped').map(({ id, cause }) => [id, cause]));
     const cause = byKey.get(id);
     if (cause !== 'rename_from') return cause === 'flush' ? 'flushed' : 'deleted';
     // A later command of the same script or transaction may have deleted the new key, or replaced its value.

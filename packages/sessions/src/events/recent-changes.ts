@@ -24,8 +24,10 @@ export class RecentChanges {
   #removedBefore = new Map<number, number>();
   /** An upper bound for the revisions of removed sessions that are in neither map. */
   #forgottenRevision: number;
-  #causes = new Map<string, ChangeCause>();
-  #causesBefore = new Map<string, ChangeCause>();
+  /** By revision, and then by the hash of the ID. */
+  #causes = new Map<number, Map<number, ChangeCause>>();
+  #causesBefore = new Map<number, Map<number, ChangeCause>>();
+  #causeCount = 0;
 
   constructor(revision: number) {
     this.#forgottenRevision = revision;
@@ -50,14 +52,19 @@ export class RecentChanges {
   }
 
   noteCauses(revision: number, causes: Effects['causes']): void {
-    for (const { id, cause } of causes) if (cause !== 'dropped') this.#causes.set(`${revision}:${hashId(id)}`, cause);
-    if (this.#causes.size < GENERATION_SIZE) return;
+    if (causes.length === 0) return;
+    const byHash = this.#causes.get(revision) ?? new Map();
+    for (const { id, cause } of causes) if (cause !== 'dropped') byHash.set(hashId(id) | 0, cause);
+    this.#causes.set(revision, byHash);
+    this.#causeCount += causes.length;
+    if (this.#causeCount < GENERATION_SIZE) return;
     this.#causesBefore = this.#causes;
     this.#causes = new Map();
+    this.#causeCount = 0;
   }
 
   causeOf(id: string, revision: number): ChangeCause | undefined {
-    const key = `${revision}:${hashId(id)}`;
-    return this.#causes.get(key) ?? this.#causesBefore.get(key);
+    const key = hashId(id) | 0;
+    return this.#causes.get(revision)?.get(key) ?? this.#causesBefore.get(revision)?.get(key);
   }
 }

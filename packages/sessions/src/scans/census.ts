@@ -1,12 +1,17 @@
 /** Session totals by filter, or by group, such as by Redis database. Local and in memory: not part of the replicated state. */
-import type { GroupTotals, ListFilter } from '@holdfast/protocol';
+import {
+  DATABASE_SIGN,
+  databaseOf,
+  type GroupTotals,
+  type ListFilter,
+  type Narrowed,
+  prefixOf,
+} from '@holdfast/protocol';
 import type { MachineState } from '../machine-state.ts';
 import type { SessionHead } from '../records/record-codec.ts';
 import { logicalBytes } from '../records/session-record.ts';
 import type { ShardCounters } from '../records/shard-counters.ts';
-import type { Lister } from './lister.ts';
-
-export type CountVisitor = Parameters<Lister['count']>[2];
+import type { HeadVisitor, Lister } from './lister.ts';
 
 /** Maps a session ID to its group. There must be few groups. */
 type GroupOf = (id: string) => number;
@@ -41,10 +46,16 @@ export class Census {
     this.#refuseScans = refuseScans;
   }
 
-  /** Counts sessions. An empty filter is answered from the shard counters, which include unswept expired sessions. */
-  async count(filter: ListFilter, nowMs: number, visit?: CountVisitor): Promise<number> {
+  /** Counts sessions. A filter for whole databases is answered from totals, which include unswept expired sessions. */
+  async count(filter: Narrowed<ListFilter>, nowMs: number, visit?: HeadVisitor): Promise<number> {
     if (Object.values(filter).every((value) => value === undefined)) return this.#state.counters.totalSessions();
+    const isCounted = visit === undefined ? databasesOf(filter) : undefined;
     this.#refuseScans();
+    const totals = isCounted && this.#tally?.groupOf === databaseOf ? this.known : undefined;
+    if (isCounted && totals)
+      return [...totals].reduce((sum, [db, { count }]) => (isCounted(db) ? sum + count : sum), 0);
+    // The first totals take a scan of all databases, which the count of a small one must not wait for.
+    if (isCounted) this.totals(databaseOf).catch(() => {});
     return this.#lister.count(filter, nowMs, visit);
   }
 
@@ -101,6 +112,14 @@ export class Census {
       throw error;
     }
   }
+}
+
+/** Tests the databases that a filter selects. Undefined if it may select a part of one. */
+function databasesOf({ prefix = '', scope, ...rest }: Narrowed<ListFilter>): ((db: number) => boolean) | undefined {
+  if (Object.values(rest).some((value) => value !== undefined)) return undefined;
+  if (scope !== undefined) return prefix + scope.prefix === '' ? (db) => db === scope.db : undefined;
+  if (prefix === DATABASE_SIGN) return (db) => db !== 0;
+  return prefix !== '' && prefix === prefixOf(databaseOf(prefix)) ? (db) => db === databaseOf(prefix) : undefined;
 }
 
 function totalsOf(groups: ReadonlyMap<number, Sums>): Map<number, GroupTotals> {

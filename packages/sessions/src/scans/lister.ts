@@ -26,6 +26,8 @@ import { filtersByAccess, matches } from './list-filter.ts';
 import { inListOrder, positionOf, scanStartOf } from './long-ids.ts';
 
 export type ListPage = Omit<RequestOf<'list'>, 'type'>;
+/** Called for each session that is listed or counted. It must not keep `head`, whose memory is reused. */
+export type HeadVisitor = (id: string, head: SessionHead) => void;
 
 /** The size of an item in a page, without its strings and data. */
 const ITEM_BYTES = 100;
@@ -48,6 +50,8 @@ interface Query {
   readonly nowMs: number;
   readonly after?: ScanPosition | undefined;
   readonly sliceLength?: number;
+  /** The caller needs the sessions' read counts and access times. */
+  readonly withReads: boolean;
 }
 
 /** Both views are opened together, so they show the same state. */
@@ -65,26 +69,32 @@ export class Lister {
     this.#options = options;
   }
 
-  async list({ filter, limit, cursor, withData = false }: ListPage, nowMs: number): Promise<Answers['list']> {
+  async list(page: ListPage, nowMs: number, visit?: HeadVisitor): Promise<Answers['list']> {
+    const { filter, limit, withData = false, idsOnly = false } = page;
     const { cursorSecret, shards } = this.#options;
-    const position = cursor === null ? '' : decodeCursor(cursor, filter, cursorSecret);
-    const after = cursor === null ? undefined : scanStartOf(position, shards);
-    return this.#select({ filter, nowMs, after, sliceLength: limit + 1 }, async (found, view, pacer) => {
-      const { heads, isLast } = await pageOf(inListOrder(found, position, limit + 1), limit, withData);
-      const items: ListItem[] = [];
-      for (const head of heads) {
-        const data = withData ? listedData(view, head) : null;
-        items.push({ id: head.id, data, metadata: metadataOf(head) });
-        if (pacer.spend(1, data?.length)) await pacer.pause();
-      }
-      const last = isLast ? undefined : heads.at(-1);
-      return { items, cursor: last === undefined ? null : encodeCursor(positionOf(last), filter, cursorSecret) };
-    });
+    const position = page.cursor === null ? '' : decodeCursor(page.cursor, filter, cursorSecret);
+    const after = page.cursor === null ? undefined : scanStartOf(position, shards);
+    return this.#select(
+      { filter, nowMs, after, sliceLength: limit + 1, withReads: !idsOnly },
+      async (found, view, pacer) => {
+        const { heads, isLast } = await pageOf(inListOrder(found, position, limit + 1), page);
+        const last = isLast ? undefined : heads.at(-1);
+        const cursor = last === undefined ? null : encodeCursor(positionOf(last), filter, cursorSecret);
+        if (visit !== undefined) for (const head of heads) visit(head.id, head);
+        if (idsOnly) return { items: [], cursor, ids: heads.map(({ id }) => id) };
+        const items: ListItem[] = [];
+        for (const head of heads) {
+          const data = withData ? listedData(view, head) : null;
+          items.push({ id: head.id, data, metadata: metadataOf(head) });
+          if (pacer.spend(1, data?.length)) await pacer.pause();
+        }
+        return { items, cursor };
+      },
+    );
   }
 
-  /** @param visit called for each match. It must not keep `head`, whose memory is reused. */
-  count(filter: ListFilter, nowMs: number, visit?: (id: string, head: SessionHead) => void): Promise<number> {
-    return this.#select({ filter, nowMs }, async (found) => {
+  count(filter: ListFilter, nowMs: number, visit?: HeadVisitor): Promise<number> {
+    return this.#select({ filter, nowMs, withReads: visit !== undefined }, async (found) => {
       let count = 0;
       for await (const heads of found) {
         count += heads.length;
@@ -104,7 +114,8 @@ export class Lister {
     // Evict cached user indexes, or they would accumulate without bound when no writes are applied.
     userIndexes.freeMemory();
     const userIndex = user === undefined ? undefined : userIndexes.get(user);
-    const views = { sessions: records.table.openView(), accesses: records.accesses?.table.openView() };
+    const accesses = query.withReads || filtersByAccess(query.filter) ? records.accesses : undefined;
+    const views = { sessions: records.table.openView(), accesses: accesses?.table.openView() };
     const pacer = new Pacer(yieldTurn, records.table.stored.io.options.batchBytes);
     try {
       const found =
@@ -117,7 +128,7 @@ export class Lister {
   }
 }
 
-function scan({ sessions, accesses }: Views, { filter, nowMs, ...paging }: Query, pacer: Pacer): Slices {
+function scan({ sessions, accesses }: Views, { filter, nowMs, after, sliceLength }: Query, pacer: Pacer): Slices {
   const from = utf8Copy(filter.prefix ?? '');
   const to = from.length === 0 || from[0] === HIDDEN_ID_BYTE ? firstHiddenKey : prefixEnd(from);
   const label = filter.user ?? filter.tag;
@@ -125,13 +136,17 @@ function scan({ sessions, accesses }: Views, { filter, nowMs, ...paging }: Query
   // The `accesses` table (read counts and access times) is normally scanned alongside the sessions. With a user or tag
   // filter, few sessions match, so a lookup for each is cheaper, unless the filter needs access times.
   const join = label === undefined || filtersByAccess(filter) ? accesses : undefined;
-  const lookedUp = join === undefined ? readsFrom(accesses, pacer) : undefined;
-  return sessions.scan({ ...paging, partition: filter.shard, from, to, labelHash, join }, pacer, (row, access) => {
-    const head = recordOf(row, textOf(row.bytes, row.keyAt, row.valueAt));
-    const reads = readsAt(access, head);
-    head.including(reads === undefined ? lookedUp : () => reads);
-    return matches(head, filter, nowMs) ? head : undefined;
-  });
+  const lookedUp = join === undefined && accesses !== undefined ? readsFrom(accesses, pacer) : undefined;
+  return sessions.scan(
+    { after, sliceLength, partition: filter.shard, from, to, labelHash, join },
+    pacer,
+    (row, access) => {
+      const head = recordOf(row, textOf(row.bytes, row.keyAt, row.valueAt));
+      const reads = readsAt(access, head);
+      head.including(reads === undefined ? lookedUp : () => reads);
+      return matches(head, filter, nowMs) ? head : undefined;
+    },
+  );
 }
 
 function readsAt(access: Row | undefined, { createdRevision }: SessionHead): SessionReads | undefined {
@@ -183,14 +198,14 @@ function listedData(view: TableView, head: SessionHead): Uint8Array | null {
 
 async function pageOf(
   matching: Slices,
-  limit: number,
-  withData: boolean,
+  { limit, withData, idsOnly }: ListPage,
 ): Promise<{ readonly heads: readonly SessionHead[]; readonly isLast: boolean }> {
   const heads: SessionHead[] = [];
   let pageBytes = 0;
   for await (const slice of matching) {
     for (const head of slice) {
-      pageBytes += ITEM_BYTES + 3 * (head.id.length + (head.user?.length ?? 0) + head.tags.join('').length);
+      pageBytes += 3 * head.id.length;
+      if (!idsOnly) pageBytes += ITEM_BYTES + 3 * ((head.user?.length ?? 0) + head.tags.join('').length);
       if (withData) pageBytes += logicalBytes(head);
       if (heads.length > 0 && (heads.length >= limit || pageBytes > limits.listPageBytesMax)) {
         return { heads, isLast: false };

@@ -1,4 +1,5 @@
 import {
+  boolean,
   bytesOrNull,
   flag,
   integer,
@@ -10,6 +11,8 @@ import {
   rows,
   text,
   textOrNull,
+  texts,
+  trailing,
 } from '../../bytes/parts.ts';
 import { invalid } from '../../errors.ts';
 import { checkText } from '../../limits/check-values.ts';
@@ -28,6 +31,8 @@ export interface ListQuery {
   readonly cursor: string | null;
   /** Whether sessions come with their data. Default false. */
   readonly withData?: boolean;
+  /** The page has `ids`, and no `items`. Nodes of 0.11.0 refuse it. */
+  readonly idsOnly?: boolean | undefined;
 }
 export interface ListItem {
   readonly id: string;
@@ -38,6 +43,7 @@ export interface ListItem {
 export interface ListPage {
   readonly items: readonly ListItem[];
   readonly cursor: string | null;
+  readonly ids?: readonly string[];
 }
 
 const item: Part<ListItem> = members({ id: text, data: bytesOrNull, metadata });
@@ -47,7 +53,13 @@ export const list = query({
   code: 66,
   access: 'read',
   keys: 'filter',
-  request: request<ListQuery>('list', { filter: nested(filter), limit: integer, cursor: textOrNull, withData: flag }),
+  request: request<ListQuery>('list', {
+    filter: nested(filter),
+    limit: integer,
+    cursor: textOrNull,
+    withData: flag,
+    idsOnly: trailing(boolean),
+  }),
   /** The cursor's content is checked by the state machine. */
   check({ filter, limit, cursor }) {
     checkFilter(filter);
@@ -59,6 +71,6 @@ export const list = query({
     }
     if (cursor !== null) checkText(cursor, 'the cursor', limits.cursorBytesMax);
   },
-  answer: response<ListPage>({ cursor: textOrNull, items: rows(item) }),
+  answer: response<ListPage>({ cursor: textOrNull, items: rows(item), ids: trailing(texts) }),
   isLinearizable: () => true,
 });
