@@ -116,14 +116,16 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   }),
   fc.record({ type: fc.constant('delete-by-user' as const), user: id }),
   fc.record({ type: fc.constant('revoke-sessions' as const), user: id, prefix: id }),
-  fc.record({
-    type: fc.constant('revoke-keys' as const),
-    user: id,
-    db,
-    prefix: fc.string(),
-    exceptId: fc.option(id),
-    requiredIds: fc.option(fc.array(id, { maxLength: 3 }), { nil: undefined }),
-  }),
+  fc
+    .record({
+      type: fc.constant('revoke-keys' as const),
+      user: id,
+      db,
+      prefix: fc.string(),
+      exceptId: fc.option(id),
+      requiredIds: fc.option(fc.array(id, { maxLength: 3 })),
+    })
+    .map(({ requiredIds, ...rest }) => (requiredIds === null ? rest : { ...rest, requiredIds })),
   fc.record({ type: fc.constant('set-tags' as const), id, tags, ifRevision: fc.nat() }),
   fc.record({ type: fc.constant('set-user' as const), id, user: fc.option(id), userLimit }),
   fc.record({
