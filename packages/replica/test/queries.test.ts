@@ -72,8 +72,12 @@ describe('queries', () => {
       get logTimeMs() {
         return logTimeMs;
       },
-      list: async () => ({ items: (record?.expiresAt ?? 0) > logTimeMs ? [{ metadata: record }] : [], cursor: null }),
-      count: async ({ prefix }: { prefix?: string }) => (prefix === undefined ? 3 : 2),
+      async list(_page: unknown, _nowMs: unknown, visit?: (id: string, head: unknown) => void) {
+        const items = (record?.expiresAt ?? 0) > logTimeMs ? [{ metadata: record }] : [];
+        for (const { metadata } of items) visit?.('a', metadata);
+        return { items, cursor: null };
+      },
+      count: async ({ sizeBytesMin }: { sizeBytesMin?: number }) => (sizeBytesMin === undefined ? 3 : 2),
       stats: () => ({ totalSessions: 3, totalSizeBytes: 9, conflictsTotal: 2, shardDistribution: { 0: 3 } }),
     };
     const commands = {
