@@ -188,8 +188,10 @@ async function main(): Promise<number> {
     for (const store of stores) await fill(store);
     const results = new Map<Row, Map<Store['name'], Result>>();
     for (const row of chosen) {
-      console.error(row.name);
-      results.set(row, await measure(row, stores, seconds));
+      const result = await measure(row, stores, seconds);
+      results.set(row, result);
+      const rates = [...result].map(([name, { perSecond }]) => `${name} ${rounded(perSecond)}`);
+      console.error(`${row.name}, per second: ${rates.join('; ')}`);
     }
     console.log(report(results, stores));
     return [...results.values()].every(({ size }) => size === stores.length) ? 0 : 1;
