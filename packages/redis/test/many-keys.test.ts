@@ -16,11 +16,11 @@ function callFailingAfter(steps: number): Call {
   };
   const keys = Array.from({ length: 2 * limits.idsPerCommandMax }, (_, i) => `k${i}`);
   const items = keys.map((id) => ({ id, metadata: { sizeBytes: 1, user: null } }));
-  const list = async () => ({ items, cursor: null });
   const service = { audit: { action() {} }, state: { committed: () => ({ version: 11 }) } };
   // The announcement of a flush deletes nothing.
-  const request = async ({ type }: { readonly type: string }) => (type === 'flush' ? {} : write());
-  const requester = { delete: write, request, list, service, principal: rootPrincipal('test') };
+  const request = async ({ type }: { readonly type: string }) =>
+    type === 'list' ? { items, cursor: null } : type === 'flush' ? {} : write();
+  const requester = { delete: write, request, service, principal: rootPrincipal('test') };
   return { keys, args: { length: 1 + 2 * keys.length }, bytes: () => Buffer.from('v'), requester } as unknown as Call;
 }
 
