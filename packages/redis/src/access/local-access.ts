@@ -1,12 +1,5 @@
 import { localPrincipal, Requester, type RequestService } from '@holdfast/frontend';
-import {
-  type Answers,
-  isRequestError,
-  type ListItem,
-  type MessageId,
-  type StateView,
-  timeouts,
-} from '@holdfast/protocol';
+import { type Answers, isRequestError, type MessageId, type StateView, timeouts } from '@holdfast/protocol';
 import { countWith, sizeIn } from '../blocking/queue-sizes.ts';
 import type { WaitQueue } from '../blocking/waiter.ts';
 import type { SharedState } from '../cluster/shared-state.ts';
@@ -75,11 +68,11 @@ export class LocalAccess implements ClusterAccess {
     return readView(requester, (view) => watchedIn(view, ids));
   }
 
-  ofType(requester: Requester, items: readonly ListItem[], type: string): Promise<readonly ListItem[]> {
-    const select = (view: StateView): ListItem[] =>
-      items.filter(({ id, data }) => {
-        const found = view.read(id, false);
-        return found !== null && (found.collectionKind ?? (data && typeOf(data))) === type;
+  ofType(requester: Requester, ids: readonly string[], type: string): Promise<readonly string[]> {
+    const select = (view: StateView): string[] =>
+      ids.filter((id) => {
+        const found = view.read(id, true, false);
+        return (found?.collectionKind ?? (found?.data && typeOf(found.data))) === type;
       });
     return readView(requester, select, { commands: 0 });
   }
