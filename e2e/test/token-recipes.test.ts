@@ -306,7 +306,7 @@ describe("the manual's recipes for Auth.js and tokens", () => {
       assert.deepEqual([status, decodeJwt(token).sid], [200, undefined]);
       assert.deepEqual(await usersOf(laptop, phone, bystander), [undefined, undefined, 'idp:lea']);
 
-      await until('a new ID token is later than the logout', () => now() > Number(decodeJwt(token).iat));
+      await until('a new ID token is later than the logout', async () => now() > Number(decodeJwt(token).iat));
       await laptop.signIn();
       assert.equal(await site.postLogoutToken(token), 200);
       assert.equal(await laptop.user(), 'idp:kim');
