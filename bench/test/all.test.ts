@@ -8,8 +8,7 @@ const pathOf = (relative: string): string => fileURLToPath(new URL(relative, imp
 const command = [process.execPath, pathOf('../../scripts/run.mjs'), '--source', 'bench/src/all/main.ts'];
 
 describe('the benchmark of every kind of request', () => {
-  it('gets the expected replies in every row', async function () {
-    this.timeout(300_000);
+  it('gets the expected replies in every row', async () => {
     const options = ['--systems', 'holdfast', '--seconds', '0'];
     const { code, stdout, stderr } = await runProgram([...command, ...options], { cwd: pathOf('../..') });
     assert.equal(code, 0, stderr);

@@ -14,8 +14,7 @@ import { runProgram } from '../src/program.ts';
 const read = (page: string): string => readFileSync(new URL(`../../docs/using/${page}`, import.meta.url), 'utf8');
 const hasEnded = { status: 401 };
 
-describe('logins without a framework', function () {
-  this.timeout(60_000);
+describe('logins without a framework', () => {
   const server = useRedisNode();
   const redis = server.connect();
   const url = (): string => `redis://127.0.0.1:${server.port}`;

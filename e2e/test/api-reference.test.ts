@@ -7,9 +7,7 @@ import { runProgram } from '../src/program.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
-describe('the API reference', function () {
-  this.timeout(180_000);
-
+describe('the API reference', () => {
   it('is what the declarations generate', async () => {
     await using scratch = await temporaryDirectory();
     const [generated, committed] = [join(scratch.path, 'api'), join(root, 'docs', 'reference', 'api')];

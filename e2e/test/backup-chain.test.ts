@@ -16,8 +16,7 @@ async function contents(client: Client): Promise<Record<string, unknown>> {
 /** For a busy machine. */
 const timeoutMs = 30_000;
 
-describe('a backup chain', function () {
-  this.timeout(240_000);
+describe('a backup chain', () => {
   const directory = useTemporaryDirectory();
 
   it('cannot be restored to a time outside its range', async () => {

@@ -10,8 +10,7 @@ import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 /** For a busy machine. */
 const timeoutMs = 30_000;
 
-describe('a backup', function () {
-  this.timeout(300_000);
+describe('a backup', () => {
   const directory = useTemporaryDirectory();
 
   it('is taken during writes, verified, and restored into another cluster although its leader dies', async () => {

@@ -15,8 +15,7 @@ import { Program, runProgram } from '../src/program.ts';
 const installed = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'holdfast/rclone/bin');
 const PATH = `${installed}${delimiter}${process.env.PATH}`;
 
-describe('a backup in a bucket', function () {
-  this.timeout(300_000);
+describe('a backup in a bucket', () => {
   const directory = useTemporaryDirectory();
 
   before(async function () {

@@ -21,8 +21,7 @@ import { command } from '../src/cluster-process.ts';
 import { Program } from '../src/program.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
 
-describe('client certificates', function () {
-  this.timeout(120_000);
+describe('client certificates', () => {
   const host = '127.0.0.1';
   const password = randomBytes(32).toString('hex');
   const [serverCa, clientCa] = [new TestCa('servers'), new TestCa('clients')];

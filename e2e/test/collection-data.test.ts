@@ -41,8 +41,7 @@ function read(redis: Redis): Promise<string[][][]> {
   );
 }
 
-describe('small and large collections on an encrypted node', function () {
-  this.timeout(300_000);
+describe('small and large collections on an encrypted node', () => {
   const servers: RedisNode[] = [];
   const connections: Redis[] = [];
   const directory = useTemporaryDirectory('suite', async () => {

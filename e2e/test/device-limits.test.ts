@@ -7,8 +7,7 @@ import { ClusterProcess } from '../src/cluster-process.ts';
 /** Each round has three logins and three logouts. */
 const ROUNDS = 170;
 
-describe('racing logins and logouts of one user in two applications', function () {
-  this.timeout(180_000);
+describe('racing logins and logouts of one user in two applications', () => {
   let cluster: ClusterProcess;
   let clients: Client[] = [];
   before(async () => {

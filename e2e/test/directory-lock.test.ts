@@ -10,9 +10,7 @@ import { Pace } from '../src/pace.ts';
 const container = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'];
 const canUnshare = () => spawnSync(container[0] ?? '', [...container.slice(1), 'true']).status === 0;
 
-describe('a second process on the data directory of a node', function () {
-  this.timeout(300_000);
-
+describe('a second process on the data directory of a node', () => {
   for (const backend of ['memory', 'disk']) {
     it(`is refused here and in another container, and changes nothing there: backend ${backend}`, async function () {
       await using cluster = await ClusterProcess.start(1, ['--backend', backend]);

@@ -22,8 +22,7 @@ async function statusOf({ address }: NodeProcess): Promise<Status> {
   return JSON.parse(stdout);
 }
 
-describe('a node process whose disk fills up', function () {
-  this.timeout(240_000);
+describe('a node process whose disk fills up', () => {
   const flags = ['--disk-reserve', '12M', '--log-keep-size', '1M'];
   const scratch = useTemporaryDirectory('suite');
 

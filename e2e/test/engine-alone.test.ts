@@ -12,9 +12,7 @@ import { Pace } from '../src/pace.ts';
 
 const MEBIBYTE = 1_048_576;
 
-describe('a single node process whose engine is damaged, and whose log was trimmed behind it', function () {
-  this.timeout(240_000);
-
+describe('a single node process whose engine is damaged, and whose log was trimmed behind it', () => {
   const tablesOf = async ({ dataDirectory }: NodeProcess) =>
     (await readdir(join(dataDirectory, 'engine'))).filter((name) => name.endsWith('.ldb')).sort();
 

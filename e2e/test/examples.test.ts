@@ -18,8 +18,7 @@ function isInstalled(program: string): boolean {
   return spawnSync(program, ['--version']).error === undefined;
 }
 
-describe('the examples for a local cluster', function () {
-  this.timeout(120_000);
+describe('the examples for a local cluster', () => {
   let project: ExampleProject;
   before(async () => {
     const [port, redisPort] = [await freeRange(), await freeRange()];
@@ -89,8 +88,7 @@ describe('the examples for a local cluster', function () {
   });
 });
 
-describe('the three-host walkthrough', function () {
-  this.timeout(120_000);
+describe('the three-host walkthrough', () => {
   const page = 'docs/operating/other-deployments.md';
 
   it('bootstraps a cluster whose application keeps its session when a node stops', async function () {

@@ -21,8 +21,7 @@ function blockOf(page: string, marker: string): string {
   return blocks.find((code) => code.includes(marker)) ?? assert.fail(`no block has ${marker}`);
 }
 
-describeInBrowser('a first login', function (browser) {
-  this.timeout(300_000);
+describeInBrowser('a first login', (browser) => {
   const programs: Program[] = [];
   let ports: Record<string, string>;
   let devFlags: string;

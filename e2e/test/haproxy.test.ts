@@ -11,9 +11,7 @@ import { until } from '../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../src/access/secured-cluster.ts';
 import { Program } from '../src/program.ts';
 
-describe('the configuration for HAProxy', function () {
-  this.timeout(120_000);
-
+describe('the configuration for HAProxy', () => {
   it('sends no new connection to a drained node, and keeps those of the sticky port on one node', async function () {
     if (spawnSync('haproxy', ['-v']).status !== 0) skip(this, 'requires haproxy');
     await using cluster = await SecuredCluster.create();

@@ -40,8 +40,7 @@ function render(values: object, release = 'holdfast') {
   return { all, find, named, pods, text: stdout, pod: (find('StatefulSet') as StatefulSet).spec?.template.spec };
 }
 
-describe('the Helm chart', function () {
-  this.timeout(60_000);
+describe('the Helm chart', () => {
   beforeEach(function () {
     if (spawnSync('helm', ['version'], options).status !== 0) skip(this, 'requires helm');
   });

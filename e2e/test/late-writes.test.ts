@@ -7,8 +7,7 @@ import { Client } from '@holdfast/client';
 import { freePort } from '../../test-kit/src/free-port.ts';
 import { ClusterProcess } from '../src/cluster-process.ts';
 
-describe('the writes of a connection that closes', function () {
-  this.timeout(180_000);
+describe('the writes of a connection that closes', () => {
   let cluster: ClusterProcess;
   let client: Client;
   let [redis, http] = [0, 0];

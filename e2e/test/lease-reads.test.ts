@@ -5,8 +5,7 @@ import { ClusterProcess } from '../src/cluster-process.ts';
 import { readCountsAt } from '../src/leases/read-counts.ts';
 import { addNode, type RedisNode, redisOf } from '../src/redis-node.ts';
 
-describe('real nodes with --lease-reads', function () {
-  this.timeout(180_000);
+describe('real nodes with --lease-reads', () => {
   let cluster: ClusterProcess;
   let follower: RedisNode;
   let withoutFlag: RedisNode;

@@ -17,9 +17,7 @@ import { Program, runProgram } from '../src/program.ts';
 const scripts = new URL('../../scripts/', import.meta.url);
 const hasProgram = (program: string): boolean => spawnSync(program, ['--version']).status === 0;
 
-describe('the command of the archive and the Debian package', function () {
-  this.timeout(300_000);
-
+describe('the command of the archive and the Debian package', () => {
   it('forms a cluster, takes backups and runs scripts after its files were deleted', async function () {
     if (!hasProgram('dpkg-deb')) skip(this, 'requires Debian or Ubuntu');
     await using scratch = await temporaryDirectory();
@@ -53,8 +51,7 @@ describe('the command of the archive and the Debian package', function () {
   });
 });
 
-describe('npm run build:linux', function () {
-  this.timeout(60_000);
+describe('npm run build:linux', () => {
   const directory = useTemporaryDirectory();
   beforeEach(function () {
     if (!['dpkg-shlibdeps', 'cc'].every(hasProgram)) skip(this, 'requires dpkg-dev and a C compiler');

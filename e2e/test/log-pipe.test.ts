@@ -5,9 +5,7 @@ import { temporaryDirectory } from '../../test-kit/src/temporary-directory.ts';
 import { Wire } from '../../test-kit/src/wire.ts';
 import { command } from '../src/cluster-process.ts';
 
-describe('a node whose log nobody reads', function () {
-  this.timeout(60_000);
-
+describe('a node whose log nobody reads', () => {
   it('keeps serving, and stops at SIGTERM', async () => {
     await using scratch = await temporaryDirectory();
     const flags = ['--data', scratch.path, '--listen', '127.0.0.1:0', '--redis', '127.0.0.1:0', '--log-level', 'info'];

@@ -10,8 +10,7 @@ const recipe = /```js\n(export async function followLogins.*?)```/s.exec(page)?.
 /** The page's example of the argument `prefix`, for the package's prefix `shop:` in database 1. */
 const example: string = JSON.parse(`"${/`'(\S+shop:login:d)'`/.exec(page)?.[1] ?? assert.fail()}"`);
 
-describe('docs/using/events.md: followLogins', function () {
-  this.timeout(60_000);
+describe('docs/using/events.md: followLogins', () => {
   const server = useRedisNode();
   const redis = server.connect({ db: 1 });
   const send = (line: string) => redis.call(...(line.split(' ') as [string]));

@@ -7,9 +7,7 @@ import { Gates } from '../src/logouts/gates.ts';
 import { runScenarios, type Scenario } from '../src/logouts/scenarios.ts';
 import { Holdfast } from '../src/logouts/stores.ts';
 
-describe('Express under a policy', function () {
-  this.timeout(240_000);
-
+describe('Express under a policy', () => {
   it('keeps users logged out, although running requests save their sessions', async function () {
     if (process.platform !== 'linux') skip(this, 'the proxies need further loopback addresses');
     await using directory = await temporaryDirectory();

@@ -12,8 +12,7 @@ import { useTemporaryDirectory } from '../../test-kit/src/temporary-directory.ts
 import { offsiteScript, rclone } from '../src/lost-site/backup-host.ts';
 import { type CommandResult, runProgram } from '../src/program.ts';
 
-describe('the off-site backup job', function () {
-  this.timeout(180_000);
+describe('the off-site backup job', () => {
   const directory = useTemporaryDirectory();
   const [local, remote, bin] = [join(directory, 'local copy'), join(directory, 'remote'), join(directory, 'bin')];
   const settings = join(directory, 'backup.env');

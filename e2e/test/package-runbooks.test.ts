@@ -16,8 +16,7 @@ import { runProgram } from '../src/program.ts';
 const page = readFileSync(new URL('../../docs/operating/session-runbooks.md', import.meta.url), 'utf8');
 const blocks = new Map([...page.matchAll(/```sh ([\w-]+)\n(.*?)```/gs)].map(([, name, code]) => [name, code]));
 
-describe('the runbooks, with an application that has a login package', function () {
-  this.timeout(180_000);
+describe('the runbooks, with an application that has a login package', () => {
   let servers: Servers;
   let site: Site;
   let app: App;

@@ -41,8 +41,7 @@ async function compile(compiler: string, flags: readonly string[]): Promise<void
   );
 }
 
-describe('the package of a clone', function () {
-  this.timeout(300_000);
+describe('the package of a clone', () => {
   let manifest: Manifest;
   let modules: string[];
   let packed: string[];

@@ -10,8 +10,7 @@ import { ClusterProcess } from '../src/cluster-process.ts';
 import { adviceIn, paste, policyFindings } from '../src/policies/operator.ts';
 import { logIn, type Shop, startShop, whileLoggingIn } from '../src/policies/shop.ts';
 
-describe('the remedies for a wrong policy, under an application that sends SESSION.SETUSER', function () {
-  this.timeout(240_000);
+describe('the remedies for a wrong policy, under an application that sends SESSION.SETUSER', () => {
   let cluster: ClusterProcess;
   let shop: Shop;
   let redis: Redis;

@@ -19,9 +19,7 @@ const prove = (...args: string[]) =>
   });
 const stepOf = (first: string) => releaseSteps.find(({ name }) => name.split(' ')[0] === first) ?? assert.fail(first);
 
-describe('npm run prove', function () {
-  this.timeout(120_000);
-
+describe('npm run prove', () => {
   it('refuses an unknown name, and a size that would test nothing', () => {
     for (const args of [['outage', '0'], ['outage', 'abc'], ['constructor']]) {
       const { status, stdout, stderr } = prove(...args);

@@ -20,8 +20,7 @@ function send(address: string, line: string): Promise<string> {
   return text(socket).catch(String);
 }
 
-describe('the listener of holdfast proxy', function () {
-  this.timeout(120_000);
+describe('the listener of holdfast proxy', () => {
   const cluster = useCluster(1);
   const directory = useTemporaryDirectory('test');
   const words = (): string[] => [process.execPath, command, 'proxy', '--node', cluster.addresses.join()];

@@ -12,8 +12,7 @@ const LIMIT_BYTES = 128 * 1_048_576;
 const value = 'x'.repeat(1_000_000);
 const bulk = (text: string): string => `$${text.length}\r\n${text}\r\n`;
 
-describe('holdfast proxy with --max-memory', function () {
-  this.timeout(120_000);
+describe('holdfast proxy with --max-memory', () => {
   let cluster: ClusterProcess;
   let proxy: ProxyProcess;
   let good: RespClient;

@@ -111,8 +111,7 @@ class Shell {
   }
 }
 
-describe('the manual and the READMEs of the stores', function () {
-  this.timeout(120_000);
+describe('the manual and the READMEs of the stores', () => {
   let cluster: LocalCluster;
   before(async () => {
     cluster = await LocalCluster.start();

@@ -18,8 +18,7 @@ import { Balancer } from '../src/balancer.ts';
 
 const LIFETIME_MS = 1_000;
 
-describe('Express with connect-redis', function () {
-  this.timeout(60_000);
+describe('Express with connect-redis', () => {
   const listen = useServers();
 
   it('keeps every session until it ends, although its node fails', async () => {

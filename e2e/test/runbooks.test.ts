@@ -9,8 +9,7 @@ import { addNode, type RedisNode, redisOf } from '../src/redis-node.ts';
 
 const MARGIN_MS = 1_000;
 
-describe('the runbook for an accidental FLUSHALL', function () {
-  this.timeout(180_000);
+describe('the runbook for an accidental FLUSHALL', () => {
   let cluster: ClusterProcess;
   let node: RedisNode;
   let client: Client;

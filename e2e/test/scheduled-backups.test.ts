@@ -29,8 +29,7 @@ async function assertAlert({ name, dashboard }: NodeProcess): Promise<void> {
   assert.equal(scrapes.difference([['HoldfastBackupFailed', { instance: name }]]), undefined);
 }
 
-describe('nodes with scheduled backups', function () {
-  this.timeout(180_000);
+describe('nodes with scheduled backups', () => {
   const directory = useTemporaryDirectory();
 
   it('take one restorable backup per interval, despite a killed leader and a missing directory', async () => {

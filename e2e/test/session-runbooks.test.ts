@@ -21,8 +21,7 @@ const blocks = new Map(
 
 const recordKey = (): string => `shop:login:d${randomBytes(16).toString('hex').slice(1)}`;
 
-describe("the runbooks for users' sessions", function () {
-  this.timeout(180_000);
+describe("the runbooks for users' sessions", () => {
   let cluster: ClusterProcess;
   let node: NodeProcess;
   let proxy: ProxyProcess;

@@ -158,7 +158,6 @@ describe('the trend of memory in the soak test', () => {
 
 describe('memory after a collection in the soak test', () => {
   it('counts what a worker thread keeps, and not its garbage or the unused part of a reserved block', async function () {
-    this.timeout(60_000);
     if (process.platform !== 'linux') skip(this, "requires Linux's /proc");
     await using directory = await temporaryDirectory();
     const worker = `globalThis.kept = Buffer.alloc(16 << 20, 1);

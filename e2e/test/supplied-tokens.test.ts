@@ -3,8 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterProcess, holdfast } from '../src/cluster-process.ts';
 
-describe('a token that the operator supplies', function () {
-  this.timeout(120_000);
+describe('a token that the operator supplies', () => {
   let cluster: ClusterProcess;
   let [secret, files] = ['', 0];
 

@@ -9,9 +9,7 @@ import { runProgram } from '../src/program.ts';
 const MEBIBYTE = 1_048_576;
 const cli = fileURLToPath(new URL('../../packages/cli/bin/holdfast.js', import.meta.url));
 
-describe('the free space that an upgrade needs', function () {
-  this.timeout(60_000);
-
+describe('the free space that an upgrade needs', () => {
   it('is printed by one command, which gives no figure without the statistics', async () => {
     const [line] =
       /^holdfast stats .*?\n(?=```)/ms.exec(readFromClone('docs/reference/older-releases.md')) ?? assert.fail();

@@ -40,8 +40,7 @@ interface OpenSocket {
   close(): unknown;
 }
 
-describe('the recipes for sockets', function () {
-  this.timeout(120_000);
+describe('the recipes for sockets', () => {
   let cluster: ClusterProcess;
   let proxy: ProxyProcess;
   let server: Program;

@@ -7,8 +7,7 @@ import { createHost, generatePrivateKey } from '../../../packages/transport/src/
 import { until } from '../../../test-kit/src/waiting.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
-describe('HTTP and Redis on a follower whose disk hangs', function () {
-  this.timeout(60_000);
+describe('HTTP and Redis on a follower whose disk hangs', () => {
   const cluster = new EmbeddedCluster();
   const long = 'x'.repeat(2_000);
   let shop: TokenHolder;

@@ -2,9 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { ClusterProcess, holdfast, succeed } from '../../src/cluster-process.ts';
 
-describe('the role helpdesk', function () {
-  this.timeout(300_000);
-
+describe('the role helpdesk', () => {
   it('outlasts a restart, a join and a restore', async () => {
     await using cluster = await ClusterProcess.start(0);
     const first = await cluster.add();

@@ -28,8 +28,7 @@ interface Parameter {
   readonly in: string;
 }
 
-describe("a helpdesk's token", function () {
-  this.timeout(180_000);
+describe("a helpdesk's token", () => {
   const cluster = new EmbeddedCluster();
   const holders: Record<string, TokenHolder> = {};
   let stored: string;

@@ -10,8 +10,7 @@ import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
 const LOGOUTS = 6_000;
 
-describe('the history of all users', function () {
-  this.timeout(120_000);
+describe('the history of all users', () => {
   const cluster = new EmbeddedCluster();
   let since: number;
 

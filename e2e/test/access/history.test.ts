@@ -4,8 +4,7 @@ import { Client } from '../../../packages/client/src/index.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { EmbeddedCluster } from './embedded-cluster.ts';
 
-describe('the history of ended sessions', function () {
-  this.timeout(60_000);
+describe('the history of ended sessions', () => {
   const cluster = new EmbeddedCluster();
   before(() => cluster.start(3));
   after(() => cluster.stop());

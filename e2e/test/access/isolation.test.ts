@@ -80,8 +80,7 @@ async function listen({ native, redis, connectRedis, scope }: Tenant): Promise<(
   };
 }
 
-describe('scoped tokens', function () {
-  this.timeout(180_000);
+describe('scoped tokens', () => {
   const cluster = new EmbeddedCluster();
   before(async () => {
     await cluster.start(2);

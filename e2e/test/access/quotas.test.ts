@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import type { QuotaLimits } from '../../../packages/protocol/src/index.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
-describe('quotas, through a follower', function () {
-  this.timeout(60_000);
+describe('quotas, through a follower', () => {
   const cluster = new EmbeddedCluster();
   before(() => cluster.start(2));
   after(() => cluster.stop());

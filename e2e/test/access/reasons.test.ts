@@ -7,8 +7,7 @@ import { temporaryDirectory } from '../../../test-kit/src/temporary-directory.ts
 import { holdfast } from '../../src/cluster-process.ts';
 import { EmbeddedCluster, type TokenHolder } from './embedded-cluster.ts';
 
-describe('the token and the reason of an ending', function () {
-  this.timeout(60_000);
+describe('the token and the reason of an ending', () => {
   const cluster = new EmbeddedCluster();
   const REASON = '<b>"ticket" é&4711</b>';
   const query = `reason=${encodeURIComponent(REASON)}`;

@@ -41,8 +41,7 @@ function rightOf(request: Request): string {
   return Object.entries(operationRights).find(([, names]) => names.split(' ').includes(request.type))?.[0] ?? 'admin';
 }
 
-describe('roles', function () {
-  this.timeout(60_000);
+describe('roles', () => {
   const cluster = new EmbeddedCluster();
   let requests: readonly Request[];
   let routes: (readonly [method: string, path: string])[];
@@ -195,8 +194,7 @@ describe('roles', function () {
   });
 });
 
-describe('the audit log and token metrics', function () {
-  this.timeout(60_000);
+describe('the audit log and token metrics', () => {
   const cluster = new EmbeddedCluster();
   before(() => cluster.start(1));
   after(() => cluster.stop());

@@ -10,8 +10,7 @@ const endless = 'while true do end -- secret-in-script';
 const sha = createHash('sha1').update(endless).digest('hex');
 const large = `secret-value-${'x'.repeat(300_000)}`;
 
-describe('the slow log', function () {
-  this.timeout(60_000);
+describe('the slow log', () => {
   const cluster = new EmbeddedCluster();
   let shop: TokenHolder;
   let blog: TokenHolder;

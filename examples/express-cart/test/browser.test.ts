@@ -16,7 +16,6 @@ if (executablePath === undefined) it.skip('the shop in a browser: there is no ch
 else describe('the shop in a browser', inBrowser);
 
 function inBrowser(this: Mocha.Suite): void {
-  this.timeout(120_000);
   let cluster: ClusterProcess;
   let client: Client;
   let server: Server;

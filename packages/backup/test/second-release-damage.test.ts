@@ -18,8 +18,7 @@ const archive = (name: string): URL => new URL(`fixtures/damaged/${name}.json.br
 const keysOf = (name: string, directory: string): { encryptionKeyFile?: string } =>
   name.endsWith('-encrypted') ? { encryptionKeyFile: join(directory, 'keys') } : {};
 
-describe('a data directory that release 0.2.0 poisoned', function () {
-  this.timeout(300_000);
+describe('a data directory that release 0.2.0 poisoned', () => {
   const { directory, start, stopAll } = useRealNodes(nodeDefaults);
   /** The keys that a salvage drops. Without any, this release applies the whole log. */
   const victimsOf: Readonly<Record<string, readonly string[]>> = {

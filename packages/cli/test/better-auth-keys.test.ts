@@ -11,8 +11,7 @@ import { connectedIo } from './properties/commands.ts';
 const newToken = (): string => randomBytes(16).toString('hex');
 const sessionOf = (token: string, userId: string): string => JSON.stringify({ session: { token, userId }, user: {} });
 
-describe('a deletion by user beside the keys of Better Auth', function () {
-  this.timeout(60_000);
+describe('a deletion by user beside the keys of Better Auth', () => {
   const server = useRedisNode({ token: randomBytes(32), auth: 'remote' });
   const directory = useTemporaryDirectory();
   const [redis, second] = [server.connect(), server.connect({ db: 2 })];

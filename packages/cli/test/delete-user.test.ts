@@ -10,8 +10,7 @@ import { connectedIo } from './properties/commands.ts';
 
 const hex = (length: number): string => randomBytes(length).toString('hex').slice(0, length);
 
-describe('delete --user', function () {
-  this.timeout(60_000);
+describe('delete --user', () => {
   const server = useRedisNode({ token: randomBytes(32), auth: 'remote', http: { listen: '127.0.0.1:0' } });
   const directory = useTemporaryDirectory();
   const redis = server.connect();

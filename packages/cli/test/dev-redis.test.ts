@@ -6,9 +6,7 @@ import { Program } from '../../../e2e/src/program.ts';
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Wire } from '../../../test-kit/src/wire.ts';
 
-describe('dev with its Redis ports taken', function () {
-  this.timeout(180_000);
-
+describe('dev with its Redis ports taken', () => {
   it('warns, and prints URLs that work', async () => {
     const taken = await freePort();
     const server = createServer().listen(taken, '127.0.0.1');

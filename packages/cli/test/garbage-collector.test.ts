@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { runProgram } from '../../../e2e/src/program.ts';
 
 describe("the young generation of a proxy's process", () => {
-  it('grows to semi-spaces of 8 MiB and no further, with flags that this Node.js knows', async function () {
-    this.timeout(60_000);
+  it('grows to semi-spaces of 8 MiB and no further, with flags that this Node.js knows', async () => {
     const script = `
       import { getHeapSpaceStatistics } from 'node:v8';
       import * as collector from '${new URL('../dist/garbage-collector.js', import.meta.url)}';

@@ -29,8 +29,7 @@ async function devPorts(): Promise<string[]> {
   ];
 }
 
-describe('the command as a process', function () {
-  this.timeout(60_000);
+describe('the command as a process', () => {
   const directory = useTemporaryDirectory('suite');
 
   it('npx holdfast start: the node ends when npx is killed', async () => {

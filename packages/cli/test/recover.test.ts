@@ -10,8 +10,7 @@ import { useTemporaryDirectory } from '../../../test-kit/src/temporary-directory
 import { connectClient } from '../src/connect.ts';
 import { FakeIo } from './fake-io.ts';
 
-describe('a cluster that loses its quorum', function () {
-  this.timeout(60_000);
+describe('a cluster that loses its quorum', () => {
   const nodes = new Map<string, RunningNode>();
   const root = useTemporaryDirectory('suite', async () => {
     await client.close();

@@ -27,8 +27,7 @@ async function appendUncommitted(directory: string, ids: readonly string[]): Pro
   await log.close();
 }
 
-describe('the backup of a stopped node', function () {
-  this.timeout(60_000);
+describe('the backup of a stopped node', () => {
   let node: RunningNode | undefined;
   const root = useTemporaryDirectory('suite', async () => node?.stop());
   const holdfast = (...args: string[]) => Object.assign(new FakeIo(), { connect: connectClient }).run(args);

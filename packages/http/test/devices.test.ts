@@ -9,8 +9,7 @@ import { send } from './http-node.ts';
 
 const recordKey = (start = 'shop:login:d'): string => start + randomBytes(16).toString('hex').slice(1);
 
-describe("the routes for a user's devices", function () {
-  this.timeout(30_000);
+describe("the routes for a user's devices", () => {
   const audited: string[] = [];
   const server = useRedisNode({
     http: { listen: '127.0.0.1:0' },

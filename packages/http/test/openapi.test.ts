@@ -11,8 +11,7 @@ import { useHttpNode } from './http-node.ts';
 
 type Any = ReturnType<typeof JSON.parse>;
 
-describe('the description of the API', function () {
-  this.timeout(60_000);
+describe('the description of the API', () => {
   const http = useHttpNode();
   let document: Any;
   before(async () => {

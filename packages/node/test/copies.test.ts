@@ -11,8 +11,7 @@ import type { NodeConfig } from '../src/index.ts';
 import { KeyProbe } from '../src/start/key-probe.ts';
 import { systemPlatform } from '../src/system-platform.ts';
 
-describe('a copied data directory', function () {
-  this.timeout(60_000);
+describe('a copied data directory', () => {
   const names = ['n1', 'n2', 'n3'];
   const elsewhere = { listen: '127.0.0.1:0' };
   const { directory: root, running, start, stop } = useRealNodes({ backend: 'memory' }, 'suite');

@@ -10,8 +10,7 @@ import type { EmbeddedNode } from '../src/running-node.ts';
 
 type Client = ReturnType<EmbeddedNode['client']>;
 
-describe('a deletion by filter, while sessions get new IDs', function () {
-  this.timeout(120_000);
+describe('a deletion by filter, while sessions get new IDs', () => {
   const directory = useTemporaryDirectory('suite', () => node.stop());
   let node: EmbeddedNode;
   let app: Client;

@@ -6,8 +6,7 @@ import { useLocalCluster } from '../../../test-kit/src/local-cluster.ts';
 describe('a client that fills the window for its responses', () => {
   const nodes = useLocalCluster();
 
-  it('completes 300 concurrent transactions of the largest size', async function () {
-    this.timeout(120_000);
+  it('completes 300 concurrent transactions of the largest size', async () => {
     const { client } = nodes;
     const ids = (k: number) => Array.from({ length: limits.txnOperationsMax }, (_, i) => `t${k}-${i}`);
     const results = await Promise.all(

@@ -4,8 +4,7 @@ import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node
 
 const [old, next, other] = [Buffer.alloc(32, 'o'), Buffer.alloc(32, 'n'), Buffer.alloc(32, 'x')];
 
-describe('joining a cluster whose root secret is rotated', function () {
-  this.timeout(60_000);
+describe('joining a cluster whose root secret is rotated', () => {
   const nodes: RedisNode[] = [];
   let join: string[];
 

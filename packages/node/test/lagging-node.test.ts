@@ -4,9 +4,7 @@ import { ScriptedCluster } from '../../../test-kit/src/scripted-cluster.ts';
 import { TestClient } from '../../replica/test/test-client.ts';
 import { connectRedis } from '../../simulation/src/redis/simulated-socket.ts';
 
-describe('a node that has not applied all committed entries', function () {
-  this.timeout(30_000);
-
+describe('a node that has not applied all committed entries', () => {
   it('does not readmit a removed node when it becomes the leader', async () => {
     const cluster = await new ScriptedCluster().grow(5);
     const [old, removed] = [cluster.needLeader(), cluster.node(5)];

@@ -19,8 +19,7 @@ describe('the functions of glibc', () => {
       skip(this, 'needs glibc on x64 or arm64');
   });
 
-  it('return freed buffers that lie between live ones to the system', async function () {
-    this.timeout(20_000);
+  it('return freed buffers that lie between live ones to the system', async () => {
     const script = `
       import { releaseFreeMemory } from '${new URL('../src/libc.ts', import.meta.url)}';
       const all = Array.from({ length: 2_000 }, () => Buffer.alloc(32_768, 1));
@@ -58,8 +57,7 @@ describe('the functions of glibc', () => {
     await assert.rejects(once(connect(port, '127.0.0.1'), 'connect'), { code: 'ECONNREFUSED' });
   });
 
-  it('are not used in a worker of `node:cluster`, whose listener has no descriptor', async function () {
-    this.timeout(20_000);
+  it('are not used in a worker of `node:cluster`, whose listener has no descriptor', async () => {
     const script = `
       import { connect, createServer } from 'node:net';
       import { noteAccepted } from '${new URL('../../base/src/index.ts', import.meta.url)}';

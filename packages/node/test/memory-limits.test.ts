@@ -13,8 +13,7 @@ import { systemPlatform } from '../src/system-platform.ts';
 const MEBIBYTE = 1_048_576;
 const register = new URL('../../../scripts/typescript/register.mjs', import.meta.url).href;
 
-describe('the memory limit of a cgroup', function () {
-  this.timeout(60_000);
+describe('the memory limit of a cgroup', () => {
   const directory = useTemporaryDirectory('test');
   const [limit, noLimit] = [String(512 * MEBIBYTE), '9223372036854771712'];
   const version1 = (path: string, hard: string) => ({
@@ -56,9 +55,7 @@ describe('the memory limit of a cgroup', function () {
   });
 });
 
-describe('the memory gauge', function () {
-  this.timeout(60_000);
-
+describe('the memory gauge', () => {
   async function run(flags: readonly string[], script: string): Promise<string> {
     const gauge = `import { processMemoryGauge } from '${new URL('../src/status/memory-gauge.ts', import.meta.url)}';`;
     const all = [...flags, '--import', register, '--conditions=@holdfast/source', '--input-type=module'];

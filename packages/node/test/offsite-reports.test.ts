@@ -21,9 +21,7 @@ async function assertFindings(cluster: ScriptedCluster, ...codes: string[]): Pro
   }
 }
 
-describe('reports of the off-site backup job', function () {
-  this.timeout(120_000);
-
+describe('reports of the off-site backup job', () => {
   it('reach every node, and survive a rolling restart and a restart of all nodes', async () => {
     const cluster = await new ScriptedCluster().grow(3);
     await report(cluster, 2, { copyAgeMs: 0 });

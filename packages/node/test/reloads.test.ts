@@ -34,7 +34,7 @@ describe('settings and files that are not in effect', () => {
     assert.match(await report(), /file="token_file"} 1\nn1 cannot reload its token file: denied/);
     reload({ secrets: [token] });
     assert.match(await report(), /^On n1, X is ignored.*$/);
-  }).timeout(60_000);
+  });
 
   it('include a key file that is missing, or lacks a key in use', async () => {
     const file = join(nodes.directory, 'keys');

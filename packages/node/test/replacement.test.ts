@@ -13,8 +13,7 @@ interface Kept {
   readonly members: readonly { readonly name: string; readonly nodeId: number }[];
 }
 
-describe('a node whose data is lost', function () {
-  this.timeout(60_000);
+describe('a node whose data is lost', () => {
   let log: string[] = [];
   const note: NodeConfig['log'] = (level, message, fields) => {
     if (level !== 'info') log.push(`${level} ${message} ${JSON.stringify(fields ?? {})}`);

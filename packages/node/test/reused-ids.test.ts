@@ -2,8 +2,7 @@ import assert from 'node:assert/strict';
 import { ScriptedCluster, type ScriptedNode } from '../../../test-kit/src/scripted-cluster.ts';
 import { connectRedis } from '../../simulation/src/redis/simulated-socket.ts';
 
-describe('an application that reuses the ID of a deleted session', function () {
-  this.timeout(120_000);
+describe('an application that reuses the ID of a deleted session', () => {
   const KEY = 'sess:s3cr3t';
   let cluster: ScriptedCluster;
 

@@ -4,8 +4,7 @@ import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
 import type { NodeConfig } from '../src/index.ts';
 import { recoverNode } from '../src/recovery/stopped-node.ts';
 
-describe('two survivors that were both recovered', function () {
-  this.timeout(60_000);
+describe('two survivors that were both recovered', () => {
   const { directory, start: startAs, stopAll } = useRealNodes({ backend: 'memory' });
   const refusal = /was also recovered/;
   const start = (name: string, config: Partial<NodeConfig> = {}) => startAs(name, { name, ...config });

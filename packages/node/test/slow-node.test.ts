@@ -26,9 +26,7 @@ async function writeFor(cluster: VirtualCluster, machine: Machine, seconds: numb
   return tookMs;
 }
 
-describe('a slow node', function () {
-  this.timeout(60_000);
-
+describe('a slow node', () => {
   it('hands over, is reported for a minute, and returns by itself', async () => {
     const cluster = await VirtualCluster.start();
     const [slow, other] = [machineIn(cluster, 'leader'), machineIn(cluster, 'follower')];

@@ -3,8 +3,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { farHost, until, useCluster } from './test-cluster.ts';
 
-describe('a proxy that has inherited its listener', function () {
-  this.timeout(60_000);
+describe('a proxy that has inherited its listener', () => {
   const cluster = useCluster(1);
 
   it('drops a large abandoned write that waits behind AUTH', async () => {

@@ -9,8 +9,7 @@ import { Fixture, fill, from, startReplicaOf } from './fixture.ts';
 const codesOf = ({ findings }: SourceCheck): string => findings.map(({ level, code }) => `${level} ${code}`).join(', ');
 const textOf = ({ findings }: SourceCheck): string => findings.map(({ text }) => text).join('\n');
 
-describe('import: the check of a source', function () {
-  this.timeout(60_000);
+describe('import: the check of a source', () => {
   const t = new Fixture();
   const directory = useTemporaryDirectory('suite');
   beforeEach(() => t.source.pipeline().config('RESETSTAT').slowlog('RESET').set('sess:1', 'x').exec());

@@ -126,8 +126,7 @@ describe('import and export: hosted services', () => {
     await assert.rejects(t.run(from(server)), saying(/keys in database 1.*\/0/));
   });
 
-  it('an export names the key at which Redis closes the connection', async function () {
-    this.timeout(30_000);
+  it('an export names the key at which Redis closes the connection', async () => {
     await using server = await startRedisServer('--proto-max-bulk-len', '1mb');
     await holdfast().set('large', Buffer.alloc(1_048_577));
     await assert.rejects(t.export(to(server)), saying(/key large.*1\.0 MiB.*proto-max-bulk-len/));

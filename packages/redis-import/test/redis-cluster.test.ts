@@ -15,8 +15,7 @@ import { Fixture, fill, from, saying, to, until } from './fixture.ts';
 /** A hash tag of each of the three shards. Their slots never move. */
 const tags = ['{b}', '{c}', '{a}'];
 
-describe('import: a Redis Cluster', function () {
-  this.timeout(120_000);
+describe('import: a Redis Cluster', () => {
   const t = new Fixture();
   const directory = useTemporaryDirectory('suite');
   const cluster = new RedisCluster();

@@ -22,8 +22,7 @@ async function send(redis: Redis, commands: string): Promise<void> {
     await redis.call(name, ...args.map((arg) => Buffer.from(arg, 'latin1')));
 }
 
-describe('the migration of streams', function () {
-  this.timeout(60_000);
+describe('the migration of streams', () => {
   // Long ticks raise the time limit of the script that fills a large stream.
   const t = new Fixture({ tickMs: 500 });
   async function assertEqual(...names: string[]): Promise<void> {

@@ -8,8 +8,7 @@ import { Wire } from '../../../test-kit/src/wire.ts';
 const commandsOf = (text: string): string[][] => text.split(/\s*[|\n]\s*/).map((command) => command.split(' '));
 
 /** What depends on other nodes, on time or on faults is tested in the simulation package. */
-describe('blocking pops', function () {
-  this.timeout(20_000);
+describe('blocking pops', () => {
   let node: RedisNode;
   let other: RespClient;
   let waiter: RespClient;

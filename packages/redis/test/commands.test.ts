@@ -189,7 +189,7 @@ describe('a Redis command', () => {
       assert.match(await say(write, 'EXISTS bits'), /^-ERR string exceeds .* :0$/);
     assert.equal(await say(`SETBIT bits ${bits - 1} 1`, 'BITCOUNT bits', 'BITPOS bits 1'), `:0 :1 :${bits - 1}`);
     assert.match(await say(`BITOP OR all${' bits'.repeat(9)}`, 'DEL all bits'), /nothing was written.* :1$/);
-  }).timeout(20_000);
+  });
 
   it('on bits checks its range, and changes no copy or earlier reply', async () => {
     assert.equal(await say('BITCOUNT b 0 1 WORD', 'BITPOS b 1 0 1 BIT 1'), '-ERR syntax error -ERR syntax error');

@@ -6,8 +6,7 @@ import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node
 /** A follower lags behind an acknowledged write in most rounds, not in all. */
 const rounds = Array.from({ length: 15 }, (_, i) => i);
 
-describe('Redis commands through a follower', function () {
-  this.timeout(60_000);
+describe('Redis commands through a follower', () => {
   const servers: RedisNode[] = [];
   let leader: Redis;
   let follower: Redis;

@@ -10,8 +10,7 @@ import { canShorten, sendShortened } from './shortened-replies.ts';
 import { withStateReads } from './whole-state.ts';
 
 /** Sends the same random commands to both servers. HOLDFAST_SEEDS selects other seeds; multiples of 7 compare the whole state. */
-describe('the replies of the Redis port', function () {
-  this.timeout(90_000);
+describe('the replies of the Redis port', () => {
   let leader: RedisNode;
   let follower: RedisNode;
   let reference: RedisServer;

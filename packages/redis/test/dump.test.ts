@@ -18,8 +18,7 @@ function resealed(payload: Buffer): Buffer {
   return payload;
 }
 
-describe('DUMP and RESTORE', function () {
-  this.timeout(60_000);
+describe('DUMP and RESTORE', () => {
   const suite = useRedisNode();
   const redis = suite.connect();
   const send = (line: string) => redis.callBuffer(...(line.split(' ') as [string]));

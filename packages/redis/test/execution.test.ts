@@ -23,8 +23,7 @@ function withoutWriteDeadline(): Disposable {
   return { [Symbol.dispose]: () => Object.assign(Requests.prototype, { submitWrite }) };
 }
 
-describe('Redis execution through followers of a leader without a Redis listener', function () {
-  this.timeout(60_000);
+describe('Redis execution through followers of a leader without a Redis listener', () => {
   const servers: RedisNode[] = [];
   let port: number;
   let redis: Redis;

@@ -9,8 +9,7 @@ const header = (encoding: string): string => `HYLL${encoding}${'\0'.repeat(10)}\
 const corrupt = '-INVALIDOBJ Corrupted HLL object detected';
 const words = (lines: string): string[][] => lines.split(/\s*[|\n]\s*/).map((line) => line.split(' '));
 
-describe('HyperLogLogs', function () {
-  this.timeout(60_000);
+describe('HyperLogLogs', () => {
   const node = useRedisNode({ tickMs: 500 });
   let reference: RedisServer;
   let ours: RespClient;

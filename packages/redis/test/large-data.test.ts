@@ -6,9 +6,7 @@ import { startRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { Client } from '../../client/src/index.ts';
 import { idOf, keyOf, prefixesOf } from '../src/values/ids.ts';
 
-describe('long keys and large values', function () {
-  this.timeout(60_000);
-
+describe('long keys and large values', () => {
   it('have ids within the limit, which give the key back and match its prefixes', () => {
     for (const length of [511, 512, 513, 514, 515, 32_768]) {
       for (const key of [0xff, 0x11, 0x61].map((byte) => Buffer.alloc(length, byte))) {

@@ -11,8 +11,7 @@ type Word = string | number | Buffer;
 const DAY_MS = 86_400_000;
 const NEW = 999_999;
 
-describe('a user with many login records', function () {
-  this.timeout(120_000);
+describe('a user with many login records', () => {
   const server = useRedisNode();
   const connections = { 0: server.connect(), 3: server.connect({ db: 3 }) };
   const redis = connections[0];

@@ -4,8 +4,7 @@ import { type RedisNode, startRedisNode } from '../../../test-kit/src/redis-node
 import { until } from '../../../test-kit/src/waiting.ts';
 import { shaOf } from '../src/lua/script-text.ts';
 
-describe('several nodes as one Redis server', function () {
-  this.timeout(60_000);
+describe('several nodes as one Redis server', () => {
   const servers: RedisNode[] = [];
   const clients: Redis[] = [];
   let a: Redis;

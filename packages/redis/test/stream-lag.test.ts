@@ -37,8 +37,7 @@ async function lagsAt(port: number): Promise<string[]> {
   return lines;
 }
 
-describe('the lag of a consumer group', function () {
-  this.timeout(60_000);
+describe('the lag of a consumer group', () => {
   const server = useRedisNode({ tickMs: 500 });
 
   it('is that of Valkey after trims and deletions', async () => {

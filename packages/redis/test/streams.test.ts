@@ -50,8 +50,7 @@ function comparable(reply: Resp): Resp {
   return reply.filter((item, at) => !isVariable(item) && !isVariable(reply[at - 1])).map(comparable);
 }
 
-describe('streams', function () {
-  this.timeout(30_000);
+describe('streams', () => {
   const server = useRedisNode({ tickMs: 500 });
   const redis = server.connect();
 
@@ -112,7 +111,7 @@ describe('streams', function () {
       assert.deepEqual(idsIn(await redis.xreadgroup('GROUP', 'g', 'c', 'COUNT', 100, 'STREAMS', 's', '>')), [id]);
     assert.deepEqual(idsIn(await redis.xread('STREAMS', 's', 's', 's', 2, 2, 2)), ['3-0', '3-0']);
     await assert.rejects(redis.multi().incr('n').xrange('s', '-', '+').exec(), /use a lower COUNT/);
-  }).timeout(120_000);
+  });
 
   it('change only the entries of a shortened reply, and starve no stream', () =>
     withThresholds({ 'redis.streamDeliveryBytes': 25_000 }, async () => {

@@ -9,8 +9,7 @@ import { TrackingTable } from '../src/tracking/tracking-table.ts';
 
 const split = (...commands: readonly string[]): string[][] => commands.map((command) => command.split(' '));
 
-describe('CLIENT TRACKING on a real node', function () {
-  this.timeout(30_000);
+describe('CLIENT TRACKING on a real node', () => {
   const server = useRedisNode();
 
   it('accepts and refuses the same options as redis-server, and reports them alike', async function () {

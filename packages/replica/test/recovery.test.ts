@@ -17,8 +17,7 @@ import { store, TestClient } from './test-client.ts';
 
 const wallMs = Date.UTC(2030, 0, 1);
 
-describe('recovery from one survivor', function () {
-  this.timeout(180_000);
+describe('recovery from one survivor', () => {
   const random = new Random(1);
   let original: DiskCopy;
   let lastWrite: ReturnType<TestClient['next']>;

@@ -91,7 +91,7 @@ describe('a salvage with damage only in the index of sessions by user', () => {
         const { sessions } = await salvageWithout(intact, lost, ids);
         for (const { id, user } of sessions) assert.equal(node.machine.get(id)?.user, user);
       }
-    }).timeout(30_000);
+    });
   }
 
   /** Runs `tail` after a checkpoint, and returns the IDs that survive the loss of the index's first blocks. */
@@ -147,7 +147,7 @@ describe('a salvage with damage only in the index of sessions by user', () => {
       node.done(1, { type: 'delete', ids: tracked });
       const kept = await survivors(node, [effects({ type: 'delete', ids })], ids);
       assert.deepEqual([kept.length, kept.at(0), kept.at(1)], [2, 'b2', 'b3']);
-    }).timeout(30_000);
+    });
   }
 
   // Each write leaves enough of the work limit for the original index of `user-a`, but not for the rebuilt one.

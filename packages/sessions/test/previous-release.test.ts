@@ -60,7 +60,8 @@ const loggedWrites = [...writes, ...systemWrites].filter(
 const failures = 'NOT_FOUND CONFLICT USER_LIMIT VALIDATION CLIENT_EXPIRED QUOTA_EXCEEDED'.split(' ');
 
 describe('the state machine of the previous release', function () {
-  this.timeout(180_000);
+  // A replay computes for most of a minute at a low priority.
+  this.timeout(900_000);
   let release: Release;
 
   before(async function () {

@@ -7,8 +7,7 @@ import type { Resp, RespClient } from '../src/redis/resp-client.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { checkUntil } from './run-seeds.ts';
 
-describe('blocking pops in virtual time', function () {
-  this.timeout(300_000);
+describe('blocking pops in virtual time', () => {
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;
@@ -186,9 +185,7 @@ describe('blocking pops in virtual time', function () {
   });
 });
 
-describe('queues in a simulated cluster under all faults', function () {
-  this.timeout(300_000);
-
+describe('queues in a simulated cluster under all faults', () => {
   it('duplicate no element, lose none, and wake every blocked client', async () => {
     await checkUntil({ workload: 'queues' }, { redisAcknowledged: 300 });
   });

@@ -30,8 +30,7 @@ const sessions = {
     assert.deepEqual(await Promise.all([client.send('SET', 'mixed', 'v'), client.send('GET', 'mixed')]), ['OK', 'v']),
 } satisfies Record<string, Send>;
 
-describe('sessions beside bulk work, through a proxy', function () {
-  this.timeout(60_000);
+describe('sessions beside bulk work, through a proxy', () => {
   let cluster: ScriptedCluster;
   let proxy: ProxyMachine;
   /** The lengths of the periods in which scripts ran back to back. */

@@ -9,8 +9,7 @@ const ROUND_TRIP_MS = 10;
 /** The most that leases may add to the pause that a fault causes. */
 const ADDED_PAUSE_MS = 350;
 
-describe('lease reads, in virtual time,', function () {
-  this.timeout(300_000);
+describe('lease reads, in virtual time,', () => {
   let cluster: VirtualCluster;
   let leader: Machine;
   let follower: Machine;

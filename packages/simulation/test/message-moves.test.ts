@@ -125,7 +125,7 @@ describe('messages through a proxy that changes nodes', () => {
       if (!returns) other.machine.crash();
       await cluster.run(45_000);
       assert.deepEqual([messages, proxy.counters?.messageGaps], returns ? [['sent'], 0] : [[], 1]);
-    }).timeout(120_000);
+    });
   }
 
   for (const dies of [true, false]) {
@@ -247,5 +247,5 @@ describe('the check of planned moves', () => {
     assert.ok(world.counts.notifications > 0);
     world.network.heal();
     await cluster.complete(check, 600_000);
-  }).timeout(120_000);
+  });
 });

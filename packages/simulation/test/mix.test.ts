@@ -44,8 +44,7 @@ describe('the requests that the mix draws', () => {
     assert.equal(new Set(guards.map(({ type }) => type)).size, 4);
   });
 
-  it('make proxies send each of their operations to a node', async function () {
-    this.timeout(300_000);
+  it('make proxies send each of their operations to a node', async () => {
     let unsent = ofProxies;
     for (let seed = 1; seed <= SEEDS_MAX && unsent.length > 0; seed += 1) {
       const workload = (['strings', 'notifications', 'restores', 'late-writes'] as const)[seed % 4];

@@ -16,8 +16,7 @@ function followerOf({ nodes, cluster }: Fleet): Machine {
   return nodes.find((node) => node !== cluster.leader?.machine) ?? assert.fail();
 }
 
-describe('nine proxies in three zones, in virtual time,', function () {
-  this.timeout(300_000);
+describe('nine proxies in three zones, in virtual time,', () => {
   let fleet: Fleet;
   let records = 0;
 
@@ -136,9 +135,7 @@ describe('nine proxies in three zones, in virtual time,', function () {
   }
 });
 
-describe('thirty proxies at equal distances with jitter, in virtual time,', function () {
-  this.timeout(300_000);
-
+describe('thirty proxies at equal distances with jitter, in virtual time,', () => {
   it('stay on the nodes that they have drawn, and return to them after a failure', async () => {
     const fleet = await Fleet.start(30, 'jitter');
     await fleet.read(500, 500);

@@ -12,7 +12,7 @@ function termOf(cluster: VirtualCluster): number {
 }
 
 describe('the time to recover, in virtual time', function () {
-  this.timeout(60_000 * seeds.length);
+  this.timeout(this.timeout() + 60_000 * seeds.length);
 
   async function assertWaits(
     limitMs: number,

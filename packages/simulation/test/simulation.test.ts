@@ -18,9 +18,7 @@ describe('a simulated cluster under all faults', function () {
   this.timeout(600_000);
 
   for (const seed of [2, 3])
-    it(`keeps every invariant and recovers with default options (seed ${seed})`, () => checkSeed(seed)).timeout(
-      300_000,
-    );
+    it(`keeps every invariant and recovers with default options (seed ${seed})`, () => checkSeed(seed));
 
   it('runs the same way again from the same seed, in this process and in another', async () => {
     const first = await checkSeed(14, SMALL);

@@ -1,9 +1,7 @@
 import assert from 'node:assert/strict';
 import { clientOn, machineIn, startCluster } from './recovery-trial.ts';
 
-describe('a native client of a cluster whose disks are all slow', function () {
-  this.timeout(60_000);
-
+describe('a native client of a cluster whose disks are all slow', () => {
   for (const role of ['leader', 'follower'] as const)
     it(`completes every write through a ${role}, although each takes seconds`, async () => {
       const cluster = await startCluster({ redis: false });

@@ -3,8 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { useLocalCluster } from '../../../../test-kit/src/local-cluster.ts';
 import { Instance, newDatabase } from './first-screen.ts';
 
-describe('logouts of Better Auth under load, as its README sets it up', function () {
-  this.timeout(300_000);
+describe('logouts of Better Auth under load, as its README sets it up', () => {
   const nodes = useLocalCluster();
 
   function twoInstances(): [Instance, Instance] {

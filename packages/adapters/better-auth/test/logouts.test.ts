@@ -7,8 +7,7 @@ import { connectedIo } from '../../../cli/test/properties/commands.ts';
 import { type SecondaryStorageOptions, secondaryStorage } from '../src/index.ts';
 import { Instance, type Login, newDatabase, tokensOf } from './first-screen.ts';
 
-describe('logouts of Better Auth, as its README sets it up', function () {
-  this.timeout(120_000);
+describe('logouts of Better Auth, as its README sets it up', () => {
   const nodes = useLocalCluster();
   const run = (...words: string[]) =>
     connectedIo().run([...words, '--node', nodes.cluster.addresses.join(), '--timeout', '30s']);

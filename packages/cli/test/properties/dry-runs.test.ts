@@ -41,8 +41,7 @@ const states: Readonly<Record<string, (data: string) => unknown>> = {
   },
 };
 
-describe('--dry-run and --check', function () {
-  this.timeout(120_000);
+describe('--dry-run and --check', () => {
   const { at, lineOf, succeed } = useSamples();
   const data = at('copy');
 

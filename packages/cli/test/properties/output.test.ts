@@ -26,8 +26,7 @@ function limitedTo(sizeBytes: number, redirection = ''): string[] {
   return ['sh', '-c', `ulimit -f ${sizeBytes / 512}; exec "$@" ${redirection}`, 'sh'];
 }
 
-describe('output that cannot be written whole', function () {
-  this.timeout(120_000);
+describe('output that cannot be written whole', () => {
   const { at, lineOf } = useSamples();
   const file = at('output');
 

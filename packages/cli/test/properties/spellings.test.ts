@@ -42,8 +42,7 @@ function kindOf({ long = '', description }: Option): Kind | undefined {
   return description.includes('JSON') ? 'JSON' : undefined;
 }
 
-describe('files that a person writes', function () {
-  this.timeout(300_000);
+describe('files that a person writes', () => {
   const { at, lineOf } = useSamples();
   // A handshake needs the second certificate of each file.
   const root = new TestCa('root');

@@ -37,8 +37,7 @@ function endingOf(text: string): object {
   };
 }
 
-describeInBrowser('the dashboard', function (browser: () => Browser) {
-  this.timeout(60_000);
+describeInBrowser('the dashboard', (browser: () => Browser) => {
   let port: StubServer;
   let page: Page;
 

@@ -18,8 +18,7 @@ const PHONE_WIDTH = 360;
 const addresses = ['1', '2', '3'].map((last) => `2001:db8:85a3:8d3a:1319:8a2e:3705:734${last}`);
 const unreachable = () => Promise.reject(new Error('the node is unreachable'));
 
-describeInBrowser('the dashboard, as it is deployed', function (browser) {
-  this.timeout(60_000);
+describeInBrowser('the dashboard, as it is deployed', (browser) => {
   const rootSecret = `a tökén ${randomBytes(16).toString('hex')}`;
   const certificate = ownCertificate(NAME);
   const directory = useTemporaryDirectory('suite');

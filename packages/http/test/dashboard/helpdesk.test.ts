@@ -10,8 +10,7 @@ const markup = '<img src=x onerror=alert(1)>';
 const secret = (): string => `c0ffee${randomBytes(16).toString('hex')}`.slice(0, 31);
 const manual = readFileSync(new URL('../../../../docs/operating/dashboard.md', import.meta.url), 'utf8');
 
-describeInBrowser("the dashboard, with a helpdesk's token", function (browser) {
-  this.timeout(90_000);
+describeInBrowser("the dashboard, with a helpdesk's token", (browser) => {
   const rootSecret = randomBytes(32).toString('hex');
   const audited: Readonly<Record<string, unknown>>[] = [];
   const server = useRedisNode({

@@ -7,8 +7,7 @@ import { HttpListener } from '../../src/http-listener.ts';
 import { send, useHttpNode } from '../http-node.ts';
 import { startingNode } from '../starting-node.ts';
 
-describeInBrowser('the dashboard, with an access token', function (browser) {
-  this.timeout(60_000);
+describeInBrowser('the dashboard, with an access token', (browser) => {
   const server = useHttpNode({ auth: 'always', token: randomBytes(32) });
 
   async function logIn(address: string | undefined, password: string) {

@@ -12,8 +12,7 @@ const firefox = 'Mozilla/5.0 (Windows NT 10.0; Win64; x64; rv:140.0) Gecko/20100
 const markup = '<img src=x onerror=alert(1)>';
 const secret = (): string => randomBytes(16).toString('hex').slice(1);
 
-describeInBrowser("the dashboard's pages for users", function (browser) {
-  this.timeout(60_000);
+describeInBrowser("the dashboard's pages for users", (browser) => {
   const audited: string[] = [];
   const server = useRedisNode({
     http: { listen: '127.0.0.1:0' },

@@ -4,9 +4,7 @@ import { rulesFile } from '../../../../test-kit/src/scrapes.ts';
 import { skip } from '../../../../test-kit/src/skip.ts';
 import { WatchedCluster } from './watched-cluster.ts';
 
-describe('the alerts', function () {
-  this.timeout(60_000);
-
+describe('the alerts', () => {
   before(function () {
     if (!hasPromtool()) skip(this, 'requires promtool');
   });
