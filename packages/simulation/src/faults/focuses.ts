@@ -311,7 +311,7 @@ const focuses: readonly Focus[] = [
     someThresholds: ['replica.tombstoneBytesMax'],
     fixed: { ...quick(120), hasPolicies: true },
   },
-  { ...smallVolumes, workload: 'restores', nodes: 1, faults: ['small-volume'], faultEveryMs: 3_000 },
+  { ...smallVolumes, workload: 'restores', nodes: 1, faults: ['small-volume'], faultEveryMs: 300 },
   {
     ...smallVolumes,
     workload: 'sessions',
