@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { PREVIOUS_VERSION } from '@holdfast/sessions';
+import { lua } from '../../redis/src/lua/engine.ts';
 import type { Machine } from '../src/cluster/machine.ts';
+import { MachineClock } from '../src/cluster/machine-clock.ts';
 import type { VirtualCluster } from '../src/cluster/virtual-cluster.ts';
 import { connectRedis } from '../src/redis/simulated-socket.ts';
 import { clientOn, inject, machineIn, startCluster, type TrialOptions } from './recovery-trial.ts';
@@ -78,9 +81,32 @@ describe('lease reads, in virtual time,', () => {
 
     it('count a read once although it ran twice', async () => {
       await read('MGET', 'text', 'weight:a');
+      assert.match(String(await cluster.complete(send(follower, 'INFO', 'stats'))), /^keyspace_hits:2\r$/m);
       await cluster.run(3_000);
       assert.equal(leader.node?.replica.machine.get('text')?.accessCount, 1);
     });
+  });
+
+  it('run a slow script at most twice if its result under the lease is discarded', async () => {
+    const [clockOf, run] = [MachineClock.prototype.of, lua.run];
+    let [busyMs, runs] = [0, 0];
+    mock.method(MachineClock.prototype, 'of', function (this: MachineClock, ...args: Parameters<typeof clockOf>) {
+      const clock = clockOf.apply(this, args);
+      return { ...clock, monotonicMs: () => clock.monotonicMs() + busyMs };
+    });
+    mock.method(lua, 'run', (...args: Parameters<typeof run>) => {
+      [busyMs, runs] = [busyMs + 50, runs + 1];
+      return run.apply(lua, args);
+    });
+    try {
+      await begin();
+      const reply = send(follower, 'EVAL_RO', 'return 1', '0');
+      await cluster.run(1_000);
+      assert.equal(runs, 2);
+      assert.equal(await cluster.complete(reply), 1);
+    } finally {
+      mock.restoreAll();
+    }
   });
 
   it('leave no ending out of the history, which depends on every key', async () => {

@@ -134,7 +134,7 @@ function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
   readLocally(units, {
     clock: requester.service.clock,
     environment,
-    readView: (read, isInteractive) => readView(requester, read, { commands: units.length, isInteractive }),
+    readView: (read, options) => readView(requester, read, options),
   }).then(
     (outcomes) => (outcomes === undefined ? sendToLeader(run) : done(outcomes)),
     (error) =>

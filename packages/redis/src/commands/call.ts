@@ -171,10 +171,11 @@ export class Call {
     return reply;
   }
 
-  #countLookup(isHit: boolean, { view: { leader } }: Keyspace): void {
-    const { meter } = this.requester.service;
-    if (leader?.whenKept === undefined) meter.countLookup(isHit);
-    else leader.whenKept(() => meter.countLookup(isHit));
+  #countLookup(isHit: boolean, { view: { leader, tentative } }: Keyspace): void {
+    const count = (): void => this.requester.service.meter.countLookup(isHit);
+    if (leader?.whenKept !== undefined) leader.whenKept(count);
+    else if (tentative !== undefined) tentative.counts.push(count);
+    else count();
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Clock } from '@holdfast/base';
-import type { StateView } from '@holdfast/protocol';
+import type { StateView, ViewQuery } from '@holdfast/protocol';
 import type { Call } from '../commands/call.ts';
 import { ListingNeeded, WorkTimeExceeded } from './interruptions.ts';
 import type { ExecutionEnvironment } from './keyspace.ts';
@@ -15,8 +15,10 @@ export interface LocalReadPorts {
   readonly clock: Clock;
   readonly environment: ExecutionEnvironment;
   /** A linearizable read of the local replica. */
-  readonly readView: <T extends object>(read: (view: StateView) => T, isInteractive: boolean) => Promise<T>;
+  readonly readView: <T extends object>(read: (view: StateView) => T, options: ViewOptions) => Promise<T>;
 }
+
+type ViewOptions = Pick<ViewQuery, 'commands' | 'isInteractive'>;
 
 /** Executes read-only commands locally, at least the first. Returns undefined if only the leader can execute them. */
 export async function readLocally(
@@ -24,13 +26,15 @@ export async function readLocally(
   ports: LocalReadPorts,
 ): Promise<readonly Outcome[] | undefined> {
   const { clock, environment } = ports;
-  const readsSessions = units.every(({ calls }) => calls.every(isSessionRead));
+  const isInteractive = units.every(({ calls }) => calls.every(isSessionRead));
   const read = (view: StateView) => {
     const waitMs = needsTurn(clock, units, view) ? requestTurn(clock, 'local') : 0;
     return waitMs > 0 ? { waitMs } : executeRun(units, { view, clock, environment }, (outcomes) => outcomes);
   };
-  for (;;) {
-    const result = await ports.readView(read, readsSessions);
+  // Only the first attempt counts the commands, and so may use a lease. If each could, a slow run whose result is
+  // discarded would start the very pause that its repetition then waits for.
+  for (let commands = units.length; ; commands = 0) {
+    const result = await ports.readView(read, { commands, isInteractive });
     if (result instanceof ListingNeeded) return undefined;
     if (!('waitMs' in result)) return result[0]?.reply instanceof WorkTimeExceeded ? undefined : result;
     await new Promise<void>((resolve) => clock.after(result.waitMs, resolve));
