@@ -18,7 +18,8 @@ const CURSORS_PER_NODE = 2 ** 32;
 
 /** Maps numeric SCAN cursors to scan positions. A node asks its peers about a cursor that it did not issue. */
 export class ScanCursors {
-  readonly cache = new BoundedCache<number, ScanPosition>(
+  /** RANDOMKEY also keeps its positions here, under names. */
+  readonly cache = new BoundedCache<number | string, ScanPosition>(
     CACHE_BYTES_MAX,
     ({ cursor }) => OVERHEAD_BYTES + (cursor?.length ?? 0),
   );

@@ -47,17 +47,21 @@ export async function scan(database: Database, args: readonly Buffer[]): Promise
 
 /** Picks among the keys that follow those of the last call. Redis does not promise a uniform distribution either. */
 export async function randomkey(database: Database): Promise<Reply> {
-  // No client can name a negative cursor.
-  const [{ cache }, number] = [database.cursors, -1 - database.number];
-  let position = cache.get(number) ?? start;
+  const { cache } = database.cursors;
+  // Each token has its own position, because a cursor is valid only within one scope.
+  const name = `${database.number} ${database.requester.principal.name}`;
+  const found: Buffer[] = [];
+  let position = cache.get(name) ?? start;
   for (let count = 32, isWhole = false; ; count *= 2) {
     isWhole ||= position === start;
     const page = await scanFrom(database, { ...everything, count }, position).catch(ignoreForeignCursor);
+    found.push(...(page?.found ?? []));
     position = page?.next ?? start;
-    cache.set(number, position);
-    const key = page?.found[Math.floor(Math.random() * page.found.length)];
-    if (key !== undefined || (isWhole && position === start)) return key ?? null;
+    // The first page joins the last, whose few keys would otherwise be picked too often.
+    if (position === start ? isWhole : found.length > 0) break;
   }
+  cache.set(name, position);
+  return found[Math.floor(Math.random() * found.length)] ?? null;
 }
 
 /** Treats a cursor as unknown if it belongs to a scan of another database or key prefix. */
