@@ -44,6 +44,8 @@ describe('the cost of commands on a whole database', () => {
     assert.deepEqual(await measured(() => client.count({ prefix: DATABASE_SIGN })), [keys + 1, 0]);
     assert.equal(await client.count({ prefix: `${DATABASE_SIGN}1` }), keys + 1);
     assert.equal(await client.count({ prefix: `${prefixOf(1)}key:499` }), 11);
+    await client.store(`${prefixOf(Number.NaN)}native`, 1);
+    assert.equal(await client.count({ prefix: prefixOf(Number.NaN) }), 1);
   });
 
   it('is a few keys for RANDOMKEY, whose picks still come from the whole database', async () => {

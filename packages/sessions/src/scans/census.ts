@@ -119,7 +119,8 @@ function databasesOf({ prefix = '', scope, ...rest }: Narrowed<ListFilter>): ((d
   if (Object.values(rest).some((value) => value !== undefined)) return undefined;
   if (scope !== undefined) return prefix + scope.prefix === '' ? (db) => db === scope.db : undefined;
   if (prefix === DATABASE_SIGN) return (db) => db !== 0;
-  return prefix !== '' && prefix === prefixOf(databaseOf(prefix)) ? (db) => db === databaseOf(prefix) : undefined;
+  const named = databaseOf(prefix);
+  return named > 0 && prefix === prefixOf(named) ? (db) => db === named : undefined;
 }
 
 function totalsOf(groups: ReadonlyMap<number, Sums>): Map<number, GroupTotals> {
