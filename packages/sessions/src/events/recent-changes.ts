@@ -52,11 +52,11 @@ export class RecentChanges {
   }
 
   noteCauses(revision: number, causes: Effects['causes']): void {
-    if (causes.length === 0) return;
-    const byHash = this.#causes.get(revision) ?? new Map();
-    for (const { id, cause } of causes) if (cause !== 'dropped') byHash.set(hashId(id) | 0, cause);
-    this.#causes.set(revision, byHash);
-    this.#causeCount += causes.length;
+    for (const { id, cause } of causes) {
+      if (cause === 'dropped') continue;
+      this.#causes.set(revision, (this.#causes.get(revision) ?? new Map()).set(hashId(id) | 0, cause));
+      this.#causeCount += 1;
+    }
     if (this.#causeCount < GENERATION_SIZE) return;
     this.#causesBefore = this.#causes;
     this.#causes = new Map();
