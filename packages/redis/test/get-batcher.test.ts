@@ -60,6 +60,10 @@ describe("the batches of a proxy's single GETs", () => {
     endTurn();
     targets[0]?.reply(0, 'redis-get', { values: [] });
     assert.deepEqual(endTurn(), ['web executes a']);
+    get('b');
+    endTurn();
+    targets[1]?.fail(0, { code: 'NOT_SUPPORTED', problem: 'a node of 0.11.0 refuses a forwarded redis-get' });
+    assert.deepEqual(endTurn(), ['web executes b']);
   });
 
   it('send unanswered keys again one by one, but fail together in an outage', () => {

@@ -51,7 +51,7 @@ export function readGets(batch: readonly Gets[]): void {
       reply: (_number, _operation, response) => settle((response as Answers['redis-get']).values),
       fail(_number, failure) {
         const error = new RequestError(failure);
-        // One bad key must not fail the others.
+        // One bad key must not fail the others. A node of 0.11.0 also refuses this query if a peer forwards it.
         if (isOwnFault(error) || failure.code === 'FORBIDDEN') settle([]);
         else for (const { run } of batch) run.done(failed(run.units, error));
       },
