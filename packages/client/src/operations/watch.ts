@@ -71,7 +71,7 @@ export interface WatchEvent<T> {
   readonly data?: T;
   /**
    * Why the session ended, as in the history of ended sessions, or `renamed` on both events of a change of ID. Null for
-   * other events, and below state machine version 10. Later releases may add causes.
+   * other events. Later releases may add causes.
    */
   readonly cause?: EventDetails['cause'] | null;
   /** The name of the token that ended or renamed the session, if it is known. */

@@ -3,7 +3,7 @@ import type { Failure } from '@holdfast/protocol';
 import type { Clock } from '../time/clock.ts';
 import type { WaitingRead } from './read-rounds.ts';
 
-/** Each page being built holds up to a megabyte, and takes time in every event loop iteration. */
+/** Each page being built holds up to a few megabytes, and takes time in every event loop iteration. */
 const pagesMax = new Threshold('replica.listPagesMax', 16, [1, 1]);
 
 const tooLate: Failure = { code: 'OVERLOADED', problem: 'this node has too many pending list requests' };
