@@ -231,26 +231,52 @@ describe("the manual's recipes for Auth.js and tokens", () => {
       }
     });
 
-    it('end by `sub` if the `sid` is unknown, as with database sessions or after FLUSHDB', async () => {
+    it("end the user's devices if the `sid` is unknown, but her API tokens only without a `sid`", async () => {
       const bystander = await signIn('olga');
+      const apiToken = await recipes.createToken(await logIn('idp:nils'), 'deploy');
       for (let round = 0; round < 2; round += 1) {
         const secret = await recipes.logins.start('idp:nils');
         await logOut({ sub: 'nils', sid: 'unrecorded' });
         assert.equal(await recipes.logins.check('idp:nils', secret), false);
       }
-      const visitor = await signIn('nora');
-      await send('FLUSHDB');
-      assert.equal(await visitor.user(), 'idp:nora');
-      assert.equal((await site.provider.logOut(visitor.browser, 'sid')).status, 200);
+      assert.ok(await recipes.authenticateToken(apiToken));
+      await logOut({ sub: 'nils' });
+      assert.equal(await recipes.authenticateToken(apiToken), null);
       await logOut({ sid: 'unrecorded' });
-      assert.deepEqual(await usersOf(visitor, bystander), [undefined, 'idp:olga']);
+      assert.equal(await bystander.user(), 'idp:olga');
+    });
+
+    for (const sub of ['nora', undefined]) {
+      it(`end exactly a session's logins from before and after FLUSHDB, ${sub ? 'with' : 'without'} \`sub\``, async () => {
+        const [idle, active] = [`idle-${sub}`, `active-${sub}`];
+        const checks = [await start('nora', idle), await start('nora', active), await start('nora', 'kept')];
+        await send('FLUSHDB');
+        checks.push(await start('nora', active));
+        const admitted = () => Promise.all(checks.map((check) => check()));
+        await logOut({ sid: active, ...(sub && { sub }) });
+        assert.deepEqual(await admitted(), [true, false, true, false]);
+        await logOut({ sid: idle, ...(sub && { sub }) });
+        assert.deepEqual(await admitted(), [false, false, true, false]);
+      });
+    }
+
+    it('remember a logout and its token through FLUSHDB', async () => {
+      const iat = now();
+      const token = await sign({ sid: 'flushed', iat });
+      assert.equal(await site.postLogoutToken(token), 200);
+      await send('FLUSHDB');
+      const [overtaken, later] = [await start('noah', 'flushed', iat), await start('noah', 'flushed', iat + 1)];
+      assert.equal(await overtaken(), false);
+      assert.equal(await site.postLogoutToken(token), 200);
+      assert.equal(await later(), true);
     });
 
     it('store no secret', async () => {
+      const before = await send<string[]>('KEYS', 'shop:oidc:login:*');
       const secret = await recipes.startLogin('idp:otto', { sub: 'otto', sid: 'read', iat: now() });
-      const members = await send<string[]>('SMEMBERS', 'shop:sid:read');
-      assert.equal(members.length, 1);
-      assert.ok(!members.join().includes(secret));
+      const added = (await send<string[]>('KEYS', 'shop:oidc:login:*')).filter((key) => !before.includes(key));
+      assert.equal(added.length, 1);
+      assert.ok(!`${added} ${await send('GET', `${added}`)}`.includes(secret));
     });
 
     it('end a login whose logout has overtaken it, but none from another session or a later ID token', async () => {
