@@ -101,6 +101,28 @@ class ChainsTest < ActionDispatch::IntegrationTest
     assert_equal 'i', letters
   end
 
+  test 'a request that is refused while it ends devices leaves no record in its other scope' do
+    { user: :seller, seller: :user }.each do |scope, other|
+      Holdfast::Logins.end_all_devices(User.first)
+      log_in other, another_browser
+      phone = Holdfast::Logins.devices_of(User.first).map(&:id)
+      [{}, { id: phone.first }].each do |more|
+        %i[user seller].each { |one| log_in one }
+        assert_equal 401, post('/end_late', params: { scope:, **more })
+        assert_equal [[nil, nil, nil], phone], [users, Holdfast::Logins.devices_of(User.first).map(&:id)]
+      end
+    end
+  end
+
+  test 'a request that is refused after its records have moved leaves none of them' do
+    %i[user seller].each { |scope| log_in scope }
+    store = Holdfast::Logins.settings.instance_variable_get(:@store)
+    end_others = store.method(:end_others)
+    refusal = ->(*words) { end_others.call(*words) && raise(Holdfast::Logins::NotLoggedInError) }
+    assert_equal 401, store.stub(:end_others, refusal) { post '/others' }
+    assert_equal [[nil, nil, nil], ''], [users, letters]
+  end
+
   test 'the same account in two scopes is no impersonation' do
     log_in :user
     post '/become', params: { scope: :seller }

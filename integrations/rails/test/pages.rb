@@ -75,6 +75,14 @@ class PagesController < ApplicationController
     holdfast_logins(:user).end_other_devices
   end
 
+  # Somebody else first ends the user's logins in one scope.
+  def end_late
+    logins = holdfast_logins(:user).tap(&:confirm).tap(&:devices)
+    scope = Holdfast::Logins.settings.scope(params[:scope].to_sym)
+    scope.records.end_all(scope.id_of(current_user), 'application')
+    params[:id] ? logins.end_device(params[:id]) : logins.end_other_devices
+  end
+
   def remember_only = remember_me(User.first)
   def admins_only = authenticate_admin!
   def way_back = render(json: session.keys.grep(/owner/))

@@ -7,7 +7,7 @@ Shop.routes.draw do
   root 'pages#show'
   get '/admins_only' => 'pages#admins_only'
   %w[plain devices reset forget remember_first again clerk employee token end_device become others
-     leave way_back remember_only support readings contents replace].each do |name|
+     leave way_back remember_only support readings contents replace end_late].each do |name|
     post "/#{name}" => "pages##{name}"
   end
 end

@@ -176,6 +176,20 @@ export async function devicesOfOneKind(site: Site): Promise<void> {
   await site.assertOut(laptop, 'a firewall with other users could not end her logins');
 }
 
+/** A request whose login in `main` ends while it runs is logged out of `forum` too. */
+export async function refusedEnding(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  for (const route of ['others', `end/d${'0'.repeat(31)}`]) {
+    const ann = await first.register();
+    const laptop = await first.addDevice(ann);
+    await first.call(laptop, `become/${ann.name}`, { firewall: 'forum' });
+    assert.equal(await lettersOf(site, ann, `${site.prefix}forum:`), 'd');
+    await site.hold(laptop, route, async () => site.redis.del(await site.keys(ann)));
+    assert.equal(await lettersOf(site, ann, `${site.prefix}forum:`), '', `/${route} left a record in \`forum\``);
+    assert.equal(await userIn(second, 'forum', laptop), null);
+  }
+}
+
 /** The cart stands for the administrator's ID. The logout of `admin` does not invalidate the session. */
 export async function abandonedImpersonation(site: Site): Promise<void> {
   const [first, second] = await site.pair();

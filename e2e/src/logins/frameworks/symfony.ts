@@ -65,6 +65,7 @@ function variant(suite: PhpSuite, query = ''): Variant {
       'firewalls-without-main': { run: firewalls.withoutMain },
       'firewalls-endings': { run: firewalls.endings },
       'firewalls-devices': { run: firewalls.devicesOfOneKind },
+      'firewalls-refused-ending': { run: firewalls.refusedEnding },
       'firewalls-abandoned': { run: firewalls.abandonedImpersonation },
       'firewalls-previous-release': { run: firewalls.besidePreviousRelease, isSlow: true, needs: 'tap' },
       'second-factor': { run: own.secondFactor },

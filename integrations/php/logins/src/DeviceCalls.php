@@ -51,15 +51,17 @@ trait DeviceCalls
         $user = $this->confirmed()->owner();
         $guards = $this->guardsOf($user);
         $count = $this->records->endDevice($user, (string) $id, $this->recordsAlike(), self::callersIn($guards));
+        if ($count === null) {
+            self::refuseAll($guards);
+            throw self::hasEnded();
+        }
         foreach ($guards as $guard) {
-            if ($count === null) {
-                $guard->refuseRunning($guard->chain);
-            } elseif ((string) $id === $guard->last()->id()) {
+            if ((string) $id === $guard->last()->id()) {
                 $guard->forget();
             }
         }
 
-        return ($count ?? throw self::hasEnded()) > 0;
+        return $count > 0;
     }
 
     /** Ends the other devices, and returns their number. This one gets new cookies, since a thief may have a copy. */
@@ -97,11 +99,16 @@ trait DeviceCalls
         $move = fn (SessionLogins $guard) => [$guard->records, $guard->last(), $guard->last()->withNewSecret()];
         $moves = array_map($move, $guards);
         $count = $this->records->endOthers($user, $alike, $callers, $moves, $reason);
+        if ($count === null) {
+            self::refuseAll($guards, array_column($moves, 2));
+
+            return null;
+        }
         foreach ($guards as $at => $guard) {
-            $count === null ? $guard->refuseRunning($guard->chain) : $guard->replaceLast($moves[$at][2]);
+            $guard->replaceLast($moves[$at][2]);
         }
         // The user can also be behind her own impersonation. That record has kept its secret, which a thief may have.
-        foreach ($count === null ? [] : $callers as [$records, $login]) {
+        foreach ($callers as [$records, $login]) {
             $hasMoved = in_array($login->id(), array_map(fn (array $one) => $one[1]->id(), $moves), true);
             if (!$hasMoved && $user->is($login->owner()) && in_array($records, $alike, true)) {
                 $count += (int) $records->end($login, $reason);
@@ -123,6 +130,26 @@ trait DeviceCalls
     private function guardsOf(User $user): array
     {
         return array_values(array_filter($this->alike(), fn (SessionLogins $one) => $one->loginOf($user) !== null));
+    }
+
+    /**
+     * Logs the request out of these guards, because one of their records is gone. The others must not stay listed.
+     *
+     * @param list<SessionLogins> $guards
+     * @param list<Login> $renewed each guard's login under a new secret, to which its record may have moved
+     */
+    private static function refuseAll(array $guards, array $renewed = []): void
+    {
+        foreach (count($guards) > 1 ? $guards : [] as $at => $guard) {
+            foreach ([$guard->chain[0], $renewed[$at] ?? null] as $login) {
+                if ($login?->secret !== null) {
+                    $guard->records->end($login, Reason::APPLICATION);
+                }
+            }
+        }
+        foreach ($guards as $guard) {
+            $guard->refuseRunning($guard->chain);
+        }
     }
 
     /** @return list<Records> */

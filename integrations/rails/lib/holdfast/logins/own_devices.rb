@@ -24,7 +24,7 @@ module Holdfast
         return alike.sum { |one| one.end_all(@user, reason) } if logged_in.empty?
 
         renewed, renames = logged_in.map { |guard| guard.scope.records.renewal(guard.current) }.transpose
-        count = refusing { records.end_others(@user, alike, callers, renames, reason) }
+        count = refusing(renewed) { records.end_others(@user, alike, callers, renames, reason) }
         logged_in.zip(renewed) { |guard, login| guard.renew(login) }
         count
       end
@@ -36,9 +36,11 @@ module Holdfast
       def callers = logged_in.flat_map { |guard| guard.callers(guard.current) }
       def logged_in = @guards.select { |guard| guard.current&.user == @user }
 
-      def refusing
+      # The request is logged out of all these scopes, although only one of their records may be gone.
+      def refusing(renewed = [])
         yield
       rescue NotLoggedInError
+        logged_in.zip(renewed) { |guard, login| guard.scope.records.discard(guard.current, login) } if logged_in.many?
         logged_in.each(&:refuse_running)
         raise
       end

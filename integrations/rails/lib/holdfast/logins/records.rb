@@ -84,6 +84,12 @@ module Holdfast
         existed.values_at(*keys(login)).all?
       end
 
+      # Ends a login's device, and the record of its renewal, if any. A transition record stands for other logins too.
+      def discard(login, renewed)
+        @store.delete(keys(login).first, 'application') if login.claims.first.secret
+        @store.delete(keys(renewed).last, 'application') if renewed
+      end
+
       def id_of(login) = keys(login).last.delete_prefix(prefix_of(login.user))
       def callers(login) = keys(login).zip(login.claims.map { |claim| claim.user.id })
 

@@ -135,6 +135,44 @@ class GuardsTest extends ShopTestCase
         $this->assertSame(['impersonation'], array_column(Logins::devicesOf(1), 'kind'));
     }
 
+    public function testRefusedEndingLeavesNoRecordInAnotherGuard(): void
+    {
+        config(['auth.guards.admin.provider' => 'users']);
+        Route::get('/end/late/{guard}/{id?}', function (string $guard, ?string $id = null) {
+            Logins::devices();
+            app(Holdfast\Laravel\Guards::class)->records($guard)->endAll('1');
+            return [$id === null ? Logins::endOthers() : Logins::end($id)];
+        })->middleware('web');
+        foreach (['web' => 'admin', 'admin' => 'web'] as $ended => $other) {
+            Logins::endAll(1);
+            $this->visit("phone-$other", "/login/ann?password=secret&guard=$other");
+            [$phone] = array_column(Logins::devicesOf(1), 'id');
+            foreach (["/end/late/$ended", "/end/late/$ended/$phone"] as $path) {
+                foreach (['web', 'admin'] as $guard) $this->visit('desk', "/login/ann?password=secret&guard=$guard");
+                $this->visit('desk', $path)->assertUnauthorized();
+                $this->assertSame([[null, null], [$phone]], [$this->usersOf('desk'), array_column(Logins::devicesOf(1), 'id')], $path);
+            }
+        }
+    }
+
+    public function testRefusedEndingLeavesNoRenamedRecord(): void
+    {
+        config(['auth.guards.admin.provider' => 'users']);
+        foreach (['web', 'admin'] as $guard) $this->visit('desk', "/login/ann?password=secret&guard=$guard");
+        $refusing = fn ($connection) => new class ($connection) implements Holdfast\Logins\Connection {
+            public function __construct(private $connection) {}
+
+            public function send(array ...$commands): array
+            {
+                $replies = $this->connection->send(...$commands);
+                return $commands[0][0] === 'SESSION.ENDOTHERS' ? throw new Holdfast\Logins\LoginsException('', isNoLogin: true) : $replies;
+            }
+        };
+        (fn () => $this->connections = array_map($refusing, $this->connections))->call(app(Holdfast\Laravel\Settings::class));
+        $this->visit('desk', '/others')->assertUnauthorized();
+        $this->assertSame([[null, null], []], [$this->usersOf('desk'), Logins::devicesOf(1)]);
+    }
+
     public function testLongChainOfImpersonations(): void
     {
         foreach (range(2, 35) as $id) User::open($id, "user$id");
