@@ -136,6 +136,26 @@ async function lastingIds(shop: Shop): Promise<void> {
   assert.deepEqual(await users(), [null, null, null], 'another name escaped a deletion');
 }
 
+/** A deletion by ID leaves the records under the name, of which one has a new secret, and two share a row. */
+async function halfEndedLogins(shop: Shop): Promise<void> {
+  const { site, app } = shop;
+  const ann = accountOf('ann');
+  const [laptop, desk] = [await logIn(shop, ann.name), await logIn(shop, accountOf('admin').name)];
+  const counts = async (): Promise<number[]> => JSON.parse((await app.call(desk, `counts/${ann.name}`)).body);
+  const script = () => app.call(new Browser({ authorization: `Basic ${btoa(`${ann.name}:${PASSWORD}`)}` }), 'api');
+  const [former] = await site.keys(ann);
+  await laptop.fetch(`${app.origin}/devices`, {});
+  const [key = ''] = await site.keys(ann);
+  assert.ok(key !== former && (await site.redis.pttl(key)) > 0, 'the record needs a new key, and its TTL');
+  assert.equal(await app.user(laptop), ann.name);
+  for (const _ of ['first', 'second']) await script();
+  assert.deepEqual(await counts(), [1, 2]);
+  await site.deleteUser({ ...ann, id: `id-${ann.name}` });
+  assert.deepEqual(await counts(), [], 'an ended login is listed');
+  await script();
+  assert.deepEqual(await counts(), [1], 'a row counts ended logins');
+}
+
 async function maximumSessions(shop: Shop): Promise<void> {
   const ann = accountOf('ann');
   const isIn = async (browser: Browser) => (await shop.app.user(browser)) !== null;
@@ -205,7 +225,8 @@ async function addOns({ framework, servers }: Site, boot: Boot): Promise<void> {
     const shop = { site, app, management: `http://127.0.0.1:${port}` };
     await replacedPrincipal(shop, 'saved');
     await replacedPrincipal(shop, 'changed');
-    for (const check of [httpBasic, otherWaysIn, lastingIds, maximumSessions, confirmations]) await check(shop);
+    for (const check of [httpBasic, otherWaysIn, lastingIds, halfEndedLogins, maximumSessions, confirmations])
+      await check(shop);
   }
 }
 

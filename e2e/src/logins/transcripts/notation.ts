@@ -81,7 +81,8 @@ export class Notation {
 
   /**
    * Omits what the specification leaves to a core: how it reads a marker, whether it goes on checking once a record is missing, whether
-   * a new impersonation names its callers, and the order of options and of commands that it may send at once.
+   * a new impersonation names its callers, whether it reads the records of a folded row, and the order of options and of commands that
+   * it may send at once.
    * @param keys those of the records that existed before the commands
    */
   commands(commands: readonly Command[], keys: readonly string[]): string[] {
@@ -91,6 +92,7 @@ export class Notation {
       const words = command.map((word) => Buffer.from(word, 'latin1').toString());
       const [name = '', key = ''] = words;
       if (isRead(words) && (hasMissed || key.startsWith(`${this.#prefix}transition`))) continue;
+      if (name === 'SESSION.LIST' && runs.at(-1)?.kind.startsWith('SESSION.DEVICES')) continue;
       const required = isRead(words) ? [key] : words.filter((_, at) => words[at - 1] === 'CALLER');
       hasMissed ||= required.some((one) => !keys.includes(one));
       const kind = `${name} ${key.startsWith(`${this.#prefix}login:t`)}`;

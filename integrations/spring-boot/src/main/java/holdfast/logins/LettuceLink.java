@@ -88,7 +88,7 @@ record LettuceLink(List<RedisURI> uris, AbstractRedisClient client, SharedConnec
   /** Lettuce must be told the type of the reply to a command that it does not know. */
   private static CommandOutput<byte[], byte[], ?> outputOf(String command) {
     return switch (command) {
-      case "SESSION.DEVICES" -> new NestedMultiOutput<>(BYTES);
+      case "SESSION.DEVICES", "SESSION.LIST" -> new NestedMultiOutput<>(BYTES);
       case "SESSION.CREATE", "GET", "SET" -> new ByteArrayOutput<>(BYTES);
       default -> new IntegerOutput<>(BYTES);
     };

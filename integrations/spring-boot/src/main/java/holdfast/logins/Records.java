@@ -28,6 +28,7 @@ final class Records {
   /** After these replies, a record may have its new key, whose secret an error would lose. */
   private static final Pattern MAY_BE_RENAMED = Pattern.compile("outcome unknown|repeat the command");
   private static final int HEADER_LENGTH_MAX = 256;
+  private static final int ID_LENGTH = 32;
   /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
   private static final long TTL_MS_PER_S = 1_020;
   private static final int TRANSITION_THREADS = 32;
@@ -37,7 +38,11 @@ final class Records {
   private final HoldfastLoginsProperties properties;
 
   /** One of the one or two records of a login. */
-  private record Entry(String key, Owner owner) {}
+  private record Entry(String key, Owner owner) {
+    String id() {
+      return key.substring(key.lastIndexOf(':') + 1);
+    }
+  }
 
   Records(Server server, HoldfastLoginsProperties properties) {
     this.server = server;
@@ -59,8 +64,9 @@ final class Records {
     var entries = entriesOf(login);
     for (var entry : entries) {
       var details = new HashMap<>(Map.of("agent", agent, "address", address));
-      for (var other : entries) if (other != entry) details.put(DeviceList.TWIN, other.key());
+      for (var other : entries) if (other != entry) details.put(DeviceList.TWIN, prefixOf(other.owner()));
       var value = JsonWriter.standard().writeToString(details);
+      if (entries.size() > 1) value = DeviceList.ID_FIELD + entry.id() + "\"," + value.substring(1);
       var words = wordsOf(entry, value, "PX", "" + msOf(ttlS), "AGENT", agent);
       if (properties.lifetime() != null) words.addAll(List.of("LIFETIME", "" + properties.lifetime().toMillis()));
       if (limit != null && !client.isMachine() && entry.owner().isName()) {
@@ -106,14 +112,13 @@ final class Records {
   }
 
   List<Device> list(Identity identity, List<Login> callers) {
-    var rows = new ArrayList<List<?>>();
-    for (var owner : identity.owners()) {
-      if (!owner.isName()) continue;
-      var reply = (List<?>) server.send("SESSION.DEVICES", wordsOf(owner, callers).toArray(String[]::new));
-      // The rows of an LDAP name in lower case come first, because they fold the logins of all spellings.
-      rows.addAll(0, reply.stream().<List<?>>map(row -> (List<?>) row).toList());
+    var list = new DeviceList(server);
+    // The rows of an LDAP name in lower case come first, because they fold the logins of all spellings.
+    for (int at = identity.owners().size() - 1; at >= 0; at--) {
+      var owner = identity.owners().get(at);
+      if (owner.isName()) list.add(owner.user(), prefixOf(owner), callerOptions(callers));
     }
-    return DeviceList.of(rows, this::exists);
+    return list.oldestFirst();
   }
 
   /** Returns false if somebody else had already ended the login. */
@@ -161,6 +166,7 @@ final class Records {
       }
       count += callers.isEmpty() ? number("SESSION.DELUSER", words) : endOthers(words);
     }
+    if (renewed != null && renewed.alias() != null) entriesOf(renewed).forEach(this::writeId);
     return listed == null ? count : listed.stream().filter(one -> !one.isCurrent()).mapToLong(Device::count).sum();
   }
 
@@ -217,6 +223,18 @@ final class Records {
     } catch (LoginsException error) {
       if (!MAY_BE_RENAMED.matcher(error.getMessage()).find()) throw error;
       return number("SESSION.ENDOTHERS", words);
+    }
+  }
+
+  /** Updates the ID in a renamed record's value. Unlike SET, SETRANGE keeps the record's user, tags and times. */
+  private void writeId(Entry entry) {
+    int offset = DeviceList.ID_FIELD.length();
+    try {
+      // If the record has just ended, the command has created a key without a user, which admits nobody.
+      boolean isCreated = number("SETRANGE", List.of(entry.key(), "" + offset, entry.id())) == offset + ID_LENGTH;
+      if (isCreated) endKey(entry.key(), Reasons.APPLICATION);
+    } catch (LoginsException error) {
+      // An error would lose the new secret, and only lists read the ID.
     }
   }
 

@@ -3,6 +3,7 @@ package holdfast.logins;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class StandIn implements Server {
   /** How many words follow these commands and options. Any other takes one. */
   private static final Map<String, Integer> WORDS = Map.of(
-      "SESSION.CREATE", 3, "SESSION.CHECK", 2, "SESSION.ENDDEVICE", 2,
+      "SESSION.CREATE", 3, "SESSION.CHECK", 2, "SESSION.ENDDEVICE", 2, "SETRANGE", 3,
       "CALLER", 2, "RENAME", 2, "PENDING", 0, "MACHINE", 0, "KEEPTTL", 0);
   private static final Map<Character, String> KINDS = Map.of('t', "transition", 'i', "impersonation");
   private static final int ID_LENGTH = 32;
@@ -84,6 +85,13 @@ final class StandIn implements Server {
       }
       case "EXISTS" -> ended.contains(words[0]) ? 0L : 1L;
       case "PTTL" -> -1L;
+      case "SESSION.LIST" -> keysOf(words[0], command).map(this::listed).toList();
+      case "SETRANGE" -> {
+        if (!entries.containsKey(words[0])) yield 0L;
+        var creation = entries.get(words[0]).creation.words();
+        creation[2] = creation[2].replaceFirst("\\w{32}", words[2]);
+        yield (long) creation[2].length();
+      }
       case "SESSION.ENDDEVICE" -> end(rows(command).stream()
           .filter(keys -> keys.contains(command.get("PREFIX") + words[1]))
           .flatMap(List::stream));
@@ -159,6 +167,12 @@ final class StandIn implements Server {
         (long) keys.size(), one.createdMs, one.usedMs, "", one.creation.get("AGENT"), one.creation.get("ADDRESS"),
         addresses, one.creation.words()[2], command.get("PREFIX"));
     return row.map(field -> field instanceof String text ? text.getBytes(UTF_8) : field).toList();
+  }
+
+  private List<?> listed(String key) {
+    var one = entries.get(key);
+    var state = one.state.isEmpty() ? null : one.state.getBytes(UTF_8);
+    return Arrays.asList(key.getBytes(UTF_8), 0L, 0L, one.creation.words()[2].getBytes(UTF_8), null, state);
   }
 
   private static String kindOf(String key) {

@@ -262,6 +262,49 @@ class DefaultsTest {
   }
 
   @Test
+  void listsNoHalfOfALoginWhoseSecretWasReplaced() throws Exception {
+    for (var name : List.of("rex17", "RITA")) {
+      var browser = new Browser(name);
+      for (int count = 0; count < 2; count++) browser.send(get("/end"));
+      assertThat(logins.devicesOf(name)).hasSize(1);
+      server.send("SESSION.DELUSER", name.equals("RITA") ? "rita" : "17", "PREFIX", "shop:");
+      assertThat(logins.devicesOf(name)).isEmpty();
+    }
+  }
+
+  @Test
+  void countsOnlyWholeLoginsInAFoldedRow() throws Exception {
+    for (int count = 0; count < 3; count++) mvc.perform(post("/login").param("username", "sid18"));
+    server.send("SESSION.DELUSER", "18", "PREFIX", "shop:");
+    assertThat(logins.devicesOf("sid18")).isEmpty();
+    for (int count = 0; count < 2; count++) mvc.perform(post("/login").param("username", "sid18"));
+    assertThat(logins.devicesOf("sid18")).map(Device::count).containsExactly(2);
+  }
+
+  @Test
+  void countsEachSpellingOnceInAFoldedRow() throws Exception {
+    for (var name : List.of("Tom", "Tom", "TOM", "TOM", "tom")) mvc.perform(post("/login").param("username", name));
+    assertThat(logins.devicesOf(accountOf("Tom"))).map(Device::count).containsExactly(5);
+    logins.endAll("TOM");
+    assertThat(logins.devicesOf("tom")).map(Device::count).containsExactly(3);
+    logins.endAll("tom");
+    assertThat(logins.devicesOf("Tom")).isEmpty();
+  }
+
+  @Test
+  void keepsTheNewSecretIfTheIdCannotBeWritten() throws Exception {
+    var failing = new Records((command, words) -> {
+      if (command.equals("SETRANGE")) throw new LoginsException("the disks are full.");
+      return server.send(command, words);
+    }, properties);
+    var login = Login.withoutSecret("UTE").withNewSecret(Owner.named("ute"));
+    var renewed = login.withNewSecret(login.alias());
+    failing.create(login, new Client("", "", false), null, 60, List.of());
+    assertThat(failing.endAll(login.identity(), List.of(login), renewed, "password-change")).isZero();
+    assertThat(logins.devicesOf("UTE")).map(Device::id).containsExactly(renewed.id());
+  }
+
+  @Test
   void countsAllSpellingsForTheLimit() throws Exception {
     var oldest = new Browser("PAT");
     for (var name : List.of("Pat", "pAt", "pat")) new Browser(name);

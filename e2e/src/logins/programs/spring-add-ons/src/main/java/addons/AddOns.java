@@ -3,6 +3,8 @@ package addons;
 import com.unboundid.ldap.listener.InMemoryDirectoryServer;
 import com.unboundid.ldap.listener.InMemoryDirectoryServerConfig;
 import com.unboundid.ldap.listener.InMemoryListenerConfig;
+import holdfast.logins.Device;
+import holdfast.logins.HoldfastLogins;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpSession;
 import java.net.InetAddress;
@@ -49,9 +51,11 @@ public class AddOns implements WebSocketConfigurer {
   private static final AuthenticationSuccessHandler SILENT = (request, response, user) -> {};
 
   private final ObjectProvider<CacheManager> caches;
+  private final ObjectProvider<HoldfastLogins> logins;
 
-  AddOns(ObjectProvider<CacheManager> caches) {
+  AddOns(ObjectProvider<CacheManager> caches, ObjectProvider<HoldfastLogins> logins) {
     this.caches = caches;
+    this.logins = logins;
   }
 
   public static void main(String[] args) {
@@ -140,6 +144,12 @@ public class AddOns implements WebSocketConfigurer {
   @GetMapping("/rename/{name}")
   void rename(HttpServletRequest request, @PathVariable String name) {
     new Account(request.getRemoteUser()).renameTo(name);
+  }
+
+  /** The number of logins in each row of a user's list. */
+  @GetMapping("/counts/{name}")
+  List<Integer> counts(@PathVariable String name) {
+    return logins.getObject().devicesOf(name).stream().map(Device::count).toList();
   }
 
   /** The starter's attribute begins with the time of the last authentication. */
