@@ -39,6 +39,15 @@ describe('the commands on login records', () => {
     [user, prefix] = [`\uFEFFann ${tests} <é>`, `shop${tests}:`];
   });
 
+  it("keep a record's user, tags, TTL and lifetime through SETRANGE, which the starter for Spring sends", async () => {
+    await create('a', 'LIFETIME', 2 * DAY_MS, 'DEVICE', 'phone');
+    const changing = { revision: 0, accessCount: 0, lastAccessedAt: 0, expiresAt: 0 };
+    const lasting = async () => ({ ...(await metadata('a')), ...changing });
+    const before = await lasting();
+    await redis.call('SETRANGE', `${prefix}a`, 0, 'V');
+    assert.deepEqual([await lasting(), (await rows())[0]?.[3]], [before, 'Value of a']);
+  });
+
   it('admit a record for its user alone, until it is deleted', async () => {
     assert.deepEqual([await check('a'), await create('a'), await check('a')], [0, 'OK', 1]);
     assert.equal(await redis.call('SESSION.CHECK', `${prefix}a`, 'bob'), 0);

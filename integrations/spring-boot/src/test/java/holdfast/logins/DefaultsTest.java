@@ -305,6 +305,17 @@ class DefaultsTest {
   }
 
   @Test
+  void deletesTheKeysThatWritingTheIdHasCreated() {
+    var lengthOfANewKey = 39L;
+    var creating = new Records(
+        (command, words) -> command.equals("SETRANGE") ? lengthOfANewKey : server.send(command, words), properties);
+    var login = Login.withoutSecret("VAL").withNewSecret(Owner.named("val"));
+    creating.create(login, new Client("", "", false), null, 60, List.of());
+    creating.endAll(login.identity(), List.of(login), login.withNewSecret(login.alias()), "password-change");
+    for (var user : List.of("VAL", "val")) assertThat(server.send("SESSION.DELUSER", user)).isEqualTo(0L);
+  }
+
+  @Test
   void countsAllSpellingsForTheLimit() throws Exception {
     var oldest = new Browser("PAT");
     for (var name : List.of("Pat", "pAt", "pat")) new Browser(name);
