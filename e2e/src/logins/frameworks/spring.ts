@@ -87,17 +87,17 @@ export async function compileSpringShop(directory: string): Promise<void> {
   await new Program([...javac('classes'), ...sources], { cwd: directory }).succeeded();
 }
 
-/** Compiles the driver, with those of the starter's classes that it needs. */
+/** Compiles a program, with those of the starter's classes that it needs. */
+async function compileWithStarter(name: string, output: string): Promise<void> {
+  const program = inClone(`e2e/src/logins/programs/drivers/${name}.java`);
+  await new Program([...javac(output), '-sourcepath', inClone(`${SOURCE}/src/main/java`), program]).succeeded();
+}
+
 export async function javaDriver(): Promise<Driver | string> {
   const reason = await installSpring();
   if (reason !== undefined) return reason;
   const directory = await temporaryDirectory();
-  const sources = [
-    '-sourcepath',
-    inClone(`${SOURCE}/src/main/java`),
-    inClone('e2e/src/logins/programs/drivers/Driver.java'),
-  ];
-  await new Program([...javac(directory.path), ...sources]).succeeded();
+  await compileWithStarter('Driver', directory.path);
   const archive = `-XX:SharedArchiveFile=${librariesOf(CURRENT)}.jsa`;
   const driver = spawnDriver([...jvm, archive, ...classPath(CURRENT, directory.path), 'holdfast.logins.Driver']);
   return {
@@ -107,6 +107,13 @@ export async function javaDriver(): Promise<Driver | string> {
       await directory[Symbol.asyncDispose]();
     },
   };
+}
+
+/** Runs a program from the drivers' folder, which can use the starter's internal classes. */
+export async function runWithStarter(name: string, ...words: string[]): Promise<void> {
+  await using directory = await temporaryDirectory();
+  await compileWithStarter(name, directory.path);
+  await new Program([...jvm, ...classPath(CURRENT, directory.path), `holdfast.logins.${name}`, ...words]).succeeded();
 }
 
 /** Runs Checkstyle, the compiler's warnings and the starter's own tests, on a copy. */

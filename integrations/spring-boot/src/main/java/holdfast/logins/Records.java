@@ -28,7 +28,9 @@ final class Records {
   /** After these replies, a record may have its new key, whose secret an error would lose. */
   private static final Pattern MAY_BE_RENAMED = Pattern.compile("outcome unknown|repeat the command");
   private static final int HEADER_LENGTH_MAX = 256;
-  private static final int ID_LENGTH = 32;
+  /** Unlike SET, SETRANGE keeps a record's user, tags and times. Alone, it would create a key that never expires. */
+  private static final String OVERWRITE_IF_EXISTS =
+      "return redis.call('EXISTS', KEYS[1]) == 1 and redis.call('SETRANGE', KEYS[1], ARGV[1], ARGV[2]) or 0";
   /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
   private static final long TTL_MS_PER_S = 1_020;
   private static final int TRANSITION_THREADS = 32;
@@ -226,13 +228,10 @@ final class Records {
     }
   }
 
-  /** Updates the ID in a renamed record's value. Unlike SET, SETRANGE keeps the record's user, tags and times. */
+  /** Updates the ID in a renamed record's value. */
   private void writeId(Entry entry) {
-    int offset = DeviceList.ID_FIELD.length();
     try {
-      // If the record has just ended, the command has created a key without a user, which admits nobody.
-      boolean isCreated = number("SETRANGE", List.of(entry.key(), "" + offset, entry.id())) == offset + ID_LENGTH;
-      if (isCreated) endKey(entry.key(), Reasons.APPLICATION);
+      server.send("EVAL", OVERWRITE_IF_EXISTS, "1", entry.key(), "" + DeviceList.ID_FIELD.length(), entry.id());
     } catch (LoginsException error) {
       // An error would lose the new secret, and only lists read the ID.
     }

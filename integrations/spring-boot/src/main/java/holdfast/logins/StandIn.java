@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class StandIn implements Server {
   /** How many words follow these commands and options. Any other takes one. */
   private static final Map<String, Integer> WORDS = Map.of(
-      "SESSION.CREATE", 3, "SESSION.CHECK", 2, "SESSION.ENDDEVICE", 2, "SETRANGE", 3,
+      "SESSION.CREATE", 3, "SESSION.CHECK", 2, "SESSION.ENDDEVICE", 2, "EVAL", 5,
       "CALLER", 2, "RENAME", 2, "PENDING", 0, "MACHINE", 0, "KEEPTTL", 0);
   private static final Map<Character, String> KINDS = Map.of('t', "transition", 'i', "impersonation");
   private static final int ID_LENGTH = 32;
@@ -86,10 +86,11 @@ final class StandIn implements Server {
       case "EXISTS" -> ended.contains(words[0]) ? 0L : 1L;
       case "PTTL" -> -1L;
       case "SESSION.LIST" -> keysOf(words[0], command).map(this::listed).toList();
-      case "SETRANGE" -> {
-        if (!entries.containsKey(words[0])) yield 0L;
-        var creation = entries.get(words[0]).creation.words();
-        creation[2] = creation[2].replaceFirst("\\w{32}", words[2]);
+      case "EVAL" -> {
+        // The only script updates the ID in a record's value.
+        if (!entries.containsKey(words[2])) yield 0L;
+        var creation = entries.get(words[2]).creation.words();
+        creation[2] = creation[2].replaceFirst("\\w{32}", words[4]);
         yield (long) creation[2].length();
       }
       case "SESSION.ENDDEVICE" -> end(rows(command).stream()

@@ -294,7 +294,7 @@ class DefaultsTest {
   @Test
   void keepsTheNewSecretIfTheIdCannotBeWritten() throws Exception {
     var failing = new Records((command, words) -> {
-      if (command.equals("SETRANGE")) throw new LoginsException("the disks are full.");
+      if (command.equals("EVAL")) throw new LoginsException("the disks are full.");
       return server.send(command, words);
     }, properties);
     var login = Login.withoutSecret("UTE").withNewSecret(Owner.named("ute"));
@@ -302,17 +302,6 @@ class DefaultsTest {
     failing.create(login, new Client("", "", false), null, 60, List.of());
     assertThat(failing.endAll(login.identity(), List.of(login), renewed, "password-change")).isZero();
     assertThat(logins.devicesOf("UTE")).map(Device::id).containsExactly(renewed.id());
-  }
-
-  @Test
-  void deletesTheKeysThatWritingTheIdHasCreated() {
-    var lengthOfANewKey = 39L;
-    var creating = new Records(
-        (command, words) -> command.equals("SETRANGE") ? lengthOfANewKey : server.send(command, words), properties);
-    var login = Login.withoutSecret("VAL").withNewSecret(Owner.named("val"));
-    creating.create(login, new Client("", "", false), null, 60, List.of());
-    creating.endAll(login.identity(), List.of(login), login.withNewSecret(login.alias()), "password-change");
-    for (var user : List.of("VAL", "val")) assertThat(server.send("SESSION.DELUSER", user)).isEqualTo(0L);
   }
 
   @Test
