@@ -2,6 +2,7 @@ package holdfast.logins;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.runAsync;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -34,7 +35,6 @@ final class Records {
   /** Includes a margin of 2%, because a check skips its write until the expiry would move by 1%. */
   private static final long TTL_MS_PER_S = 1_020;
   private static final int TRANSITION_THREADS = 32;
-  private static final int TRANSITION_BATCH = 1_000;
 
   private final Server server;
   private final HoldfastLoginsProperties properties;
@@ -185,29 +185,23 @@ final class Records {
           "the transition has already run, or the starter is already in use. Running it now would revive ended logins,"
               + " so let the remaining users log in again.");
     }
-    var lifetimeMs = "" + lifetime.toMillis();
     var threads = Executors.newFixedThreadPool(TRANSITION_THREADS);
-    var batch = new ArrayList<CompletableFuture<?>>();
-    long count = 0;
     try {
-      for (var user : users) {
-        String[] words = {
-          keyOf(Login.withoutSecret(user)), user, "{\"agent\":\"\",\"address\":\"\"}",
-          "PX", lifetimeMs, "LIFETIME", lifetimeMs,
-        };
-        batch.add(CompletableFuture.runAsync(() -> server.send("SESSION.CREATE", words), threads));
-        if (++count % TRANSITION_BATCH != 0) continue;
-        batch.forEach(CompletableFuture::join);
-        batch.clear();
-      }
-      batch.forEach(CompletableFuture::join);
+      var replies = users.stream().map(user -> runAsync(() -> createTransition(user, lifetime), threads)).toList();
+      replies.forEach(CompletableFuture::join);
     } catch (CompletionException error) {
       throw error.getCause() instanceof LoginsException cause ? cause : error;
     } finally {
       threads.shutdownNow();
     }
     server.send("SET", marker, Instant.now().toString());
-    return count;
+    return users.size();
+  }
+
+  private void createTransition(String user, Duration lifetime) {
+    var key = keyOf(Login.withoutSecret(user));
+    var ms = "" + lifetime.toMillis();
+    server.send("SESSION.CREATE", key, user, "{\"agent\":\"\",\"address\":\"\"}", "PX", ms, "LIFETIME", ms);
   }
 
   private List<String> addressOption(String address) {
