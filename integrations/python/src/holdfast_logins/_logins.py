@@ -172,8 +172,8 @@ class Core:
         found = self.records.check(checks)
         if all(found):
             return True
-        if later := keys[found.index(False) + 1 :]:
-            self.records.delete_all(later, "impersonation-end")
+        for key in keys[found.index(False) + 1 :]:
+            self.records.delete(key, "impersonation-end")
         return False
 
     def exists(self, login: Login) -> bool:
@@ -285,8 +285,9 @@ class Core:
 
     def drop(self, login: Login, reason: str) -> None:
         """Deletes the records of a session that the framework has ended, except for a shared transition record."""
-        if keys := [key for key, claim in zip(self._keys(login), login.claims, strict=True) if claim.secret]:
-            self.records.delete_all(keys, reason)
+        for key, claim in zip(self._keys(login), login.claims, strict=True):
+            if claim.secret:
+                self.records.delete(key, reason)
 
     def devices(self, user: User, *callers: Login) -> list[Device]:
         return list(map(device_of, self.records.devices(user.id, self._prefix_of(user), self.callers(*callers))))

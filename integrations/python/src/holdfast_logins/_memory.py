@@ -79,7 +79,8 @@ class MemoryRecords:
             older = [one for one in keys[: keys.index(key)] if self._records[one].spec.state == "pending"]
             devices = [one for one in keys if not self._records[one].spec.state]
             devices.sort(key=lambda one: (one == key, self._records[one].accessed_ms))
-            self.delete_all([*older, *devices][: -limit.devices])
+            for surplus in [*older, *devices][: -limit.devices]:
+                self.delete(surplus)
 
     def create(self, records: Sequence[NewRecord]) -> None:
         with self._lock:
@@ -117,10 +118,6 @@ class MemoryRecords:
             self._records.pop(key, None)
             self._ended.add(key)
             return existed
-
-    def delete_all(self, keys: Sequence[str], reason: str = "") -> None:
-        for key in keys:
-            self.delete(key)
 
     def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int:
         with self._lock:

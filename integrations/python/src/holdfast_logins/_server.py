@@ -182,9 +182,6 @@ class ServerRecords:
     def delete(self, key: str, reason: str) -> bool:
         return bool(self._send("SESSION.END", key, "REASON", _word(reason)))
 
-    def delete_all(self, keys: Sequence[str], reason: str) -> None:
-        self._send_all([("SESSION.END", key, "REASON", _word(reason)) for key in keys])
-
     def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int:
         words = ("SESSION.DELUSER", user, "PREFIX", prefix, *(("EXCEPT", except_key) if except_key else ()))
         return int(self._send(*words, "REASON", _word(reason)))
