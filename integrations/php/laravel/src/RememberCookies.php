@@ -20,22 +20,20 @@ final class RememberCookies
     /** The user's ID in the request's cookie, which the guard has yet to verify. */
     public function claimedId(): ?string
     {
-        $recaller = new Recaller($this->received() ?? '');
+        $recaller = new Recaller(self::received($this->ofGuard) ?? '');
 
         return $recaller->valid() ? $recaller->id() : null;
     }
 
     public function secret(): ?string
     {
-        $value = request()->cookies->all()[$this->ofPackage] ?? null;
-
-        return is_string($value) ? $value : null;
+        return self::received($this->ofPackage);
     }
 
     /** Whether the browser has the guard's cookie after this response. */
     public function isKept(): bool
     {
-        return (bool) (Cookie::hasQueued($this->ofGuard) ? $this->queuedValue() : $this->received());
+        return (bool) (Cookie::hasQueued($this->ofGuard) ? $this->queuedValue() : self::received($this->ofGuard));
     }
 
     /** The lifetime of the cookie that this response sets, or else the longest possible one. */
@@ -46,7 +44,7 @@ final class RememberCookies
 
     public function keepSecret(#[\SensitiveParameter] string $secret, bool $isNew): void
     {
-        if ($this->queuedValue() || ($isNew && $this->received() !== null)) {
+        if ($this->queuedValue() || ($isNew && self::received($this->ofGuard) !== null)) {
             Cookie::queue($this->ofPackage, $secret, $this->minutes());
         }
     }
@@ -91,9 +89,9 @@ final class RememberCookies
         return Cookie::queued($this->ofGuard)?->getValue();
     }
 
-    private function received(): ?string
+    private static function received(string $name): ?string
     {
-        $value = request()->cookies->all()[$this->ofGuard] ?? null;
+        $value = request()->cookies->all()[$name] ?? null;
 
         return is_string($value) ? $value : null;
     }

@@ -79,16 +79,10 @@ abstract class SessionLogins
     /** Leaves the request without a user after an error, while the browser keeps the login that it came with. */
     abstract protected function detach(): void;
 
-    /** The ID that the records of a user carry, whom the application names. A subclass also accepts its own users. */
-    protected function idOf(mixed $user): string
-    {
-        return Login::userOf($user);
-    }
-
-    /** Adds the place where the account is stored, if a subclass knows tenants. */
+    /** Whose records those of a user are, whom the application names. A subclass adds its own users, and tenants. */
     protected function identify(mixed $user): User
     {
-        return $user instanceof User ? $user : new User($this->idOf($user));
+        return $user instanceof User ? $user : new User(Login::userOf($user));
     }
 
     protected function address(): ?string

@@ -8,6 +8,7 @@ use Holdfast\Logins\Login;
 use Holdfast\Logins\Reason;
 use Holdfast\Logins\Records;
 use Holdfast\Logins\SessionLogins;
+use Holdfast\Logins\User;
 use Psr\Log\LoggerInterface;
 use Symfony\Component\HttpFoundation\Request;
 use Symfony\Component\HttpFoundation\Response;
@@ -197,13 +198,13 @@ final class FirewallLogins extends SessionLogins
         return $this->session->request();
     }
 
-    protected function idOf(mixed $user): string
+    protected function identify(mixed $user): User
     {
         if (!$user instanceof UserInterface) {
-            return parent::idOf($user);
+            return parent::identify($user);
         }
 
-        return ($user === $this->account ? $this->credentials?->id : null) ?? $this->ids->ofUser($user);
+        return new User(($user === $this->account ? $this->credentials?->id : null) ?? $this->ids->ofUser($user));
     }
 
     protected function current(): Login

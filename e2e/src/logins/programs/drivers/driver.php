@@ -83,7 +83,12 @@ final class RequestLogins extends SessionLogins
     {
     }
 
-    protected function idOf(mixed $user): string
+    protected function identify(mixed $user): User
+    {
+        return new User($this->idOf($user));
+    }
+
+    private function idOf(mixed $user): string
     {
         return $this->records->userOf((object) ['id' => $user], $user);
     }
