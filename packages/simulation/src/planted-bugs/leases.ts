@@ -89,11 +89,15 @@ export const leaseBugs: readonly PlantedBug[] = [
     find: '    if (tentative.ids.length === 0) return false;\n',
     replace: '',
   }),
-  without('read of a session that is about to expire', 'log time', {
-    file: 'packages/replica/src/reads/clock-lag.ts',
-    find: 'nowMs + CLOCK_LAG_MAX_MS',
-    replace: 'nowMs',
-  }),
+  {
+    ...without('read of a session that is about to expire', 'log time', {
+      file: 'packages/replica/src/reads/clock-lag.ts',
+      find: 'nowMs + CLOCK_LAG_MAX_MS',
+      replace: 'nowMs',
+    }),
+    needsLeases: false,
+    options: { leaseReads: true, nodes: 3, workload: 'mix', faults: ['delay'], seconds: 4 },
+  },
   without('expiry by the last applied entry', 'log time', {
     file: reads,
     find: 'serve(read, nowMs);',
