@@ -15,6 +15,8 @@ const v8Flags = [
   // So few objects survive a scavenge that waking helper threads costs more than it saves.
   '--no-parallel-scavenge',
   '--no-concurrent-array-buffer-sweeping',
+  // Node.js 20 lacks V8's mid-tier compiler, so code that runs once for each batch would stay unoptimized for minutes.
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=12000'] : []),
 ];
 
 /** Sets up V8 for a node or proxy. The flags apply to the whole process. */
