@@ -139,7 +139,9 @@ function signalOfEnd(response: ServerResponse): AbortSignal {
 }
 
 async function send(request: IncomingMessage, response: ServerResponse, result: HttpResponse): Promise<void> {
-  const { status, headers, body } = result;
+  const { status, headers, body: given } = result;
+  // Given a long string, the socket would keep both it and an encoded copy until they are sent.
+  const body = typeof given === 'string' && given.length > 16_384 ? Buffer.from(given) : given;
   const isWhole = typeof body === 'string' || body instanceof Uint8Array;
   const sizeBytes = isWhole ? Buffer.byteLength(body) : 0;
   const buffers = ClientBuffers.of(request.socket);
@@ -153,8 +155,6 @@ async function send(request: IncomingMessage, response: ServerResponse, result: 
     'cache-control': String(headers['cache-control'] ?? 'no-store'),
   });
   if (request.method === 'HEAD') response.end();
-  // Pass a large string as a Buffer. Given the string, the socket would keep both it and an encoded copy until sent.
-  else if (typeof body === 'string' && sizeBytes > 65_536) response.end(Buffer.from(body));
   else if (isWhole) response.end(body);
   else {
     // Send the headers now, because the first chunk may take long.

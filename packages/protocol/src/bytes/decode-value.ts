@@ -2,12 +2,13 @@
 import { invalid } from '../errors.ts';
 import { limits } from '../limits/limits.ts';
 import { scan } from './pack.ts';
-import { DEEPER_KEY, ESCAPE_BYTE, originalText } from './stored-text.ts';
+import { DEEPER_KEY, originalText } from './stored-text.ts';
 import { Unpacker } from './unpack.ts';
 
 export const valueLimits = { depthMax: limits.valueDepthMax, itemsMax: limits.valueItemsMax, anyValue: true };
 /** `encodeValue` embeds subtrees that are nested too deeply as bytes. This limits how many such embeddings can nest. */
 const PACKINGS_MAX = Math.ceil(limits.valueLevelsMax / (limits.valueDepthMax - 2));
+const [DEEPER_KEY_BYTE] = Buffer.from(DEEPER_KEY);
 /** Caches short ASCII map keys by a hash of their bytes. V8 adds a property much faster if its name string is reused. */
 const recentKeys = new Array<string>(4_096).fill('');
 
@@ -47,17 +48,14 @@ function decodePacked(bytes: Uint8Array, packings: number): unknown {
 /** Also decodes maps, dates and bigints, and unescapes strings. The result shares no memory with the input. */
 class ValueUnpacker extends Unpacker {
   readonly #packings: number;
-  readonly #mayHaveEscapes: boolean;
 
   constructor(bytes: Uint8Array, packings: number) {
     super(bytes);
     this.#packings = packings;
-    this.#mayHaveEscapes = bytes.includes(ESCAPE_BYTE);
   }
 
   protected override text(sizeBytes: number): string {
-    const text = super.text(sizeBytes);
-    return this.#mayHaveEscapes ? originalText(text) : text;
+    return originalText(super.text(sizeBytes));
   }
 
   protected override binary(sizeBytes: number): Uint8Array {
@@ -79,7 +77,7 @@ class ValueUnpacker extends Unpacker {
   }
 
   protected override map(size: number): unknown {
-    const packed = size === 1 && this.#mayHaveEscapes ? this.#packedValue() : undefined;
+    const packed = size === 1 ? this.#packedValue() : undefined;
     if (packed !== undefined) return decodePacked(packed, this.#packings + 1);
     const object: Record<string, unknown> = {};
     /** A key that is `__proto__` or not a string cannot be assigned to `object`. Once one occurs, all fields go here. */
@@ -104,7 +102,7 @@ class ValueUnpacker extends Unpacker {
   #packedValue(): Uint8Array | undefined {
     const { bytes, at } = this;
     const token = bytes[at] as number;
-    if (token >= 0xa0 && token <= 0xbf) {
+    if (token >= 0xa0 && token <= 0xbf && bytes[at + 1] === DEEPER_KEY_BYTE) {
       this.at += 1;
       const isDeeper = super.text(token & 0x1f) === DEEPER_KEY;
       const next = this.unsigned(1);

@@ -9,8 +9,6 @@
 const REPLACEMENT_CHARACTER = '\ufffd';
 const EMPTY_ESCAPE = `${REPLACEMENT_CHARACTER}\u{10e000}`;
 const ESCAPE_BASE = 0x10_0000;
-/** A byte that occurs in every escape and rarely elsewhere. Data without it needs no unescaping. */
-export const ESCAPE_BYTE = 0xf4;
 
 /** In session data, a subtree beyond the nesting limit is encoded separately, and stored as `{ [DEEPER_KEY]: bytes }`. */
 export const DEEPER_KEY = EMPTY_ESCAPE;
@@ -33,6 +31,7 @@ export function storedName(name: string): string {
 }
 
 export function originalText(stored: string): string {
+  if (!stored.includes(REPLACEMENT_CHARACTER)) return stored;
   return stored.replace(escapes, (sequence, character: string) =>
     sequence === EMPTY_ESCAPE ? '' : String.fromCharCode((character.codePointAt(0) ?? 0) - ESCAPE_BASE),
   );
