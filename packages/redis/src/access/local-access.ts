@@ -8,7 +8,7 @@ import { script } from '../commands/scripts.ts';
 import { infoOnNode } from '../commands/server-info.ts';
 import { watchedIn } from '../commands/transactions.ts';
 import { encodeInput } from '../execution/codec.ts';
-import { readLocally } from '../execution/local-reads.ts';
+import { type LocalReadPorts, readLocally } from '../execution/local-reads.ts';
 import { plainGets, readGets } from '../execution/plain-gets.ts';
 import { readView } from '../execution/requests.ts';
 import { executeOnLeader, failed } from '../execution/run-dispatcher.ts';
@@ -131,11 +131,12 @@ function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
     sendToLeader(run);
     return;
   }
-  readLocally(units, {
+  const ports: LocalReadPorts = {
     clock: requester.service.clock,
     environment,
     readView: (read, options) => readView(requester, read, options),
-  }).then(
+  };
+  readLocally(units, ports, (outcomes) => outcomes).then(
     (outcomes) => (outcomes === undefined ? sendToLeader(run) : done(outcomes)),
     (error) =>
       isRequestError(error) && error.code === 'NOT_READY' && readsOnLeader(requester)

@@ -20,23 +20,30 @@ export interface LocalReadPorts {
 
 type ViewOptions = Pick<ViewQuery, 'commands' | 'isInteractive'>;
 
-/** Executes read-only commands locally, at least the first. Returns undefined if only the leader can execute them. */
-export async function readLocally(
+/**
+ * Executes read-only commands locally, at least the first. Returns undefined if only the leader can execute them.
+ * @param finish called before the next query runs. Replies that it encodes are thus freed while they are cheap to collect.
+ */
+export async function readLocally<Result>(
   units: readonly Unit[],
   ports: LocalReadPorts,
-): Promise<readonly Outcome[] | undefined> {
+  finish: (outcomes: readonly Outcome[]) => Result,
+): Promise<Result | undefined> {
   const { clock, environment } = ports;
   const isInteractive = units.every(({ calls }) => calls.every(isSessionRead));
   const read = (view: StateView) => {
     const waitMs = needsTurn(clock, units, view) ? requestTurn(clock, 'local') : 0;
-    return waitMs > 0 ? { waitMs } : executeRun(units, { view, clock, environment }, (outcomes) => outcomes);
+    if (waitMs > 0) return { waitMs };
+    return executeRun(units, { view, clock, environment }, (outcomes) => ({
+      finished: outcomes[0]?.reply instanceof WorkTimeExceeded ? undefined : finish(outcomes),
+    }));
   };
   // Only the first attempt counts the commands, and so may use a lease. If each could, a slow run whose result is
   // discarded would start the very pause that its repetition then waits for.
   for (let commands = units.length; ; commands = 0) {
     const result = await ports.readView(read, { commands, isInteractive });
     if (result instanceof ListingNeeded) return undefined;
-    if (!('waitMs' in result)) return result[0]?.reply instanceof WorkTimeExceeded ? undefined : result;
+    if (!('waitMs' in result)) return result.finished;
     await new Promise<void>((resolve) => clock.after(result.waitMs, resolve));
   }
 }
