@@ -71,6 +71,7 @@ export function matches(pattern: Buffer, key: Buffer, spend?: (steps: number) =>
     if (pattern[at] === STAR) {
       starAt = at++;
       starKeyAt = keyAt;
+      if (at === pattern.length) break;
       continue;
     }
     const end = at < pattern.length ? endOfMatch(pattern, at, key[keyAt] ?? 0) : -(at + 1);

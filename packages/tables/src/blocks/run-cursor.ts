@@ -60,7 +60,8 @@ export class RunCursor implements Cursor {
         if (this.#block === undefined || ordinal >= this.#blockEnd) {
           const block = directory.blockOf(ordinal);
           if (this.#block?.number !== segment.firstBlock + block) {
-            this.#block = segment.readBlock(block, false, directory);
+            // Seeking a key is a lookup, and uses the cache. The blocks after it would only displace others.
+            this.#block = segment.readBlock(block, this.#from.length > 0, directory);
             this.#pacer.spend(0, this.#block.bytes.length);
           }
           this.#blockEnd = directory.firstOrdinalOf(block + 1);
