@@ -223,8 +223,10 @@ function isArrayToken(token: number): boolean {
 /** Checks the value of an entry, and passes the range of each field and value in it to `visit`. */
 function visitFields(bytes: Uint8Array, visit: (from: number, to: number) => void): void {
   const { entryBytesMax, entryFieldsMax } = streamLimits;
-  demand(bytes.length <= entryBytesMax, `an entry exceeds ${entryBytesMax} bytes`);
-  const problem = scan(bytes, { depthMax: 1, itemsMax: 1 + 2 * entryFieldsMax });
+  const problem =
+    bytes.length > entryBytesMax
+      ? `an entry exceeds ${entryBytesMax} bytes`
+      : scan(bytes, { depthMax: 1, itemsMax: 1 + 2 * entryFieldsMax });
   demand(problem === undefined, problem ?? '');
   const first = bytes[0] ?? 0;
   demand(isArrayToken(first), 'an entry is not an array');
@@ -266,12 +268,14 @@ function readRow(name: Uint8Array, key: RowReader, value: RowReader): StreamRow 
   }
 }
 
+const word = new DataView(new ArrayBuffer(8));
+
 class RowReader {
-  readonly #bytes: Buffer;
+  readonly #bytes: Uint8Array;
   #at = 0;
 
   constructor(bytes: Uint8Array, start: number) {
-    this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+    this.#bytes = bytes;
     this.#take(start);
   }
 
@@ -280,18 +284,18 @@ class RowReader {
   }
 
   id(): StreamId {
-    const at = this.#take(ID_BYTES);
-    return (this.#bytes.readBigUInt64BE(at) << 64n) | this.#bytes.readBigUInt64BE(at + 8);
+    const high = this.#word().getBigUint64(0);
+    return (high << 64n) | this.#word().getBigUint64(0);
   }
 
   skipNull(): boolean {
-    const isNull = this.#bytes.readBigInt64BE(this.#take(8)) === -1n;
+    const isNull = this.#word().getBigInt64(0) === -1n;
     if (!isNull) this.#at -= 8;
     return isNull;
   }
 
   counter(): bigint {
-    const value = this.#bytes.readBigInt64BE(this.#take(8));
+    const value = this.#word().getBigInt64(0);
     demand(value >= 0n, 'a number is negative');
     return value;
   }
@@ -303,20 +307,30 @@ class RowReader {
   }
 
   name(): Buffer {
-    const name = this.#rest();
+    const { buffer, byteOffset, length } = this.#rest();
+    const name = Buffer.from(buffer, byteOffset, length);
     demand(name.length <= streamLimits.nameBytesMax, `a name exceeds ${streamLimits.nameBytesMax} bytes`);
     return name;
   }
 
   fields(): Buffer[] {
     const bytes = this.#rest();
+    const { buffer, byteOffset } = bytes;
     const fields: Buffer[] = [];
-    visitFields(bytes, (from, to) => fields.push(bytes.subarray(from, to)));
+    visitFields(bytes, (from, to) => fields.push(Buffer.from(buffer, byteOffset + from, to - from)));
     return fields;
   }
 
-  #rest(): Buffer {
-    return this.#bytes.subarray(this.#take(this.#bytes.length - this.#at));
+  /** The next eight bytes. A view for each row would cost more than the copy. */
+  #word(): DataView {
+    const at = this.#take(8);
+    for (let i = 0; i < 8; i += 1) word.setUint8(i, this.#bytes[at + i] as number);
+    return word;
+  }
+
+  #rest(): Uint8Array {
+    const at = this.#take(this.#bytes.length - this.#at);
+    return at === 0 ? this.#bytes : this.#bytes.subarray(at);
   }
 
   #take(length: number): number {

@@ -145,15 +145,15 @@ export function encodeOutput(
   tookMs = 0,
   isWritten = false,
 ): Uint8Array {
-  const sharded = outcomes.map((outcome) => packPublications(outcome, true));
-  const hasSharded = sharded.some(({ length }) => length > 0);
+  const hasSharded = outcomes.some(({ publications }) => publications?.some(({ isSharded }) => isSharded));
+  const sharded = hasSharded ? [outcomes.map((outcome) => packPublications(outcome, true))] : [];
   return encodeArray([
     outcomes.map((outcome, i) => [
       packReply(outcome.reply, units[i]),
       packPublications(outcome, false),
       ...(outcome.reads === undefined ? [] : [[outcome.reads.revision, Number(isWritten), outcome.reads.ids]]),
     ]),
-    ...(hasSharded ? [tookMs, sharded] : tookMs > 0 ? [tookMs] : []),
+    ...(hasSharded || tookMs > 0 ? [tookMs, ...sharded] : []),
   ]);
 }
 
@@ -202,7 +202,8 @@ function interleave(plain: readonly Publication[], from: Fields): Publication[] 
   return Array.from({ length: plain.length + sharded.size }, (_, at) => sharded.get(at) ?? plain[next++] ?? []).flat();
 }
 
-function packPublications({ publications = [] }: Outcome, isSharded: boolean): Packed[] {
+function packPublications({ publications }: Outcome, isSharded: boolean): Packed[] {
+  if (publications === undefined) return [];
   return publications.flatMap((each, position) => {
     const row = [each.channel, each.message, each.database];
     return each.isSharded === isSharded ? [isSharded ? [position, ...row] : row] : [];

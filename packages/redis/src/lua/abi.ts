@@ -103,7 +103,7 @@ export function encodeReply(reply: Reply, isResp3: boolean, to: Chunk[] = []): C
   else if (reply instanceof MapReply)
     list(isResp3 ? tag.map : tag.array, isResp3 ? reply.items : reply.inResp2, isResp3, to);
   else if (reply instanceof SetReply) list(isResp3 ? tag.set : tag.array, reply.items, isResp3, to);
-  else if (reply instanceof PairsReply) list(tag.array, isResp3 ? reply.pairs : reply.pairs.flat(), isResp3, to);
+  else if (reply instanceof PairsReply) list(tag.array, isResp3 ? reply.pairs : reply.inResp2, isResp3, to);
   else if (reply instanceof VerbatimText && isResp3) scalar(tag.verbatim, `\x03\0\0\0txt${reply.text}`, to);
   else if (reply instanceof VerbatimText) scalar(tag.bulk, reply.text, to);
   else to.push(tag.null);

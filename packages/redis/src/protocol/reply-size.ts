@@ -6,8 +6,8 @@ const ELEMENT_BYTES_MIN = 3;
 
 /** A lower bound for a reply's encoded size. That can far exceed the data read, because a reply can repeat a value. */
 export function replyBytes(reply: Reply): number {
-  if (reply instanceof EncodedBulk) return ELEMENT_BYTES_MIN + reply.valueBytes;
   if (typeof reply === 'string' || reply instanceof Uint8Array) return ELEMENT_BYTES_MIN + reply.length;
+  if (reply instanceof EncodedBulk) return ELEMENT_BYTES_MIN + reply.valueBytes;
   if (reply instanceof EncodedReply) return reply.bytes.length;
   if (Array.isArray(reply)) return reply.reduce((sum: number, item: Reply) => sum + replyBytes(item), 0);
   if (reply instanceof Status) return replyBytes(reply.text);

@@ -1,3 +1,4 @@
+import { copyBytes } from '@holdfast/base';
 import { setText } from '@holdfast/protocol';
 import { formatDouble } from './doubles.ts';
 import { BULK_CHUNK_BYTES, EncodedBulk } from './encoded-bulk.ts';
@@ -71,12 +72,12 @@ export class ReplyWriter {
     }
     this.#copyRange();
     if (reply instanceof Uint8Array) this.#bytes(reply);
+    else if (Array.isArray(reply)) this.#list('*', reply.length, reply, version);
     else if (typeof reply === 'string') this.#text('$', reply);
     else if (typeof reply === 'number' || typeof reply === 'bigint') this.#head(':', reply);
     else if (reply === null) this.#line(version === 3 ? '_' : '$-1');
     else if (reply instanceof Status) this.#line(`+${reply.text}`);
-    else if (reply instanceof EncodedReply) this.#raw(reply.bytes.subarray(0, -2));
-    else if (Array.isArray(reply)) this.#list('*', reply.length, reply, version);
+    else if (reply instanceof EncodedReply) this.#raw(reply.bytes, reply.bytes.length - 2);
     else if (reply instanceof ReplyError) this.#line(`-${reply.message.replace(/[\r\n]+/g, ' ')}`);
     else if (reply instanceof DoubleReply) {
       if (version === 3) this.#line(`,${formatDouble(reply.value)}`);
@@ -87,7 +88,7 @@ export class ReplyWriter {
     } else if (reply instanceof SetReply) {
       this.#list(version === 3 ? '~' : '*', reply.items.length, reply.items, version);
     } else if (reply instanceof PairsReply) {
-      const items: readonly Reply[] = version === 3 ? reply.pairs : reply.pairs.flat();
+      const items = version === 3 ? reply.pairs : reply.inResp2;
       this.#list('*', items.length, items, version);
     } else if (reply instanceof Push) {
       for (const items of reply.messages) this.#list(version === 3 ? '>' : '*', items.length, items, version);
@@ -147,7 +148,7 @@ export class ReplyWriter {
     const sizeBytes = Buffer.byteLength(text);
     this.#head(sign, sizeBytes);
     this.#reserve(sizeBytes + 2);
-    this.#length += this.#buffer.write(text, this.#length);
+    this.#length = setText(this.#buffer, this.#length, text);
     this.#lineEnd();
   }
 
@@ -156,10 +157,10 @@ export class ReplyWriter {
     this.#raw(bytes);
   }
 
-  #raw(bytes: Uint8Array): void {
-    this.#reserve(bytes.length + 2);
-    this.#buffer.set(bytes, this.#length);
-    this.#length += bytes.length;
+  #raw(bytes: Uint8Array, length = bytes.length): void {
+    this.#reserve(length + 2);
+    copyBytes(bytes, 0, length, this.#buffer, this.#length);
+    this.#length += length;
     this.#lineEnd();
   }
 

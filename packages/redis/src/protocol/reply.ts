@@ -67,6 +67,13 @@ export class PairsReply {
   constructor(pairs: readonly (readonly [Reply, Reply])[]) {
     this.pairs = pairs;
   }
+
+  /** `Array.flat` takes ten times as long. */
+  get inResp2(): readonly Reply[] {
+    const items: Reply[] = [];
+    for (const pair of this.pairs) items.push(pair[0], pair[1]);
+    return items;
+  }
 }
 
 /** Consecutive push messages. RESP2 sends each as an array. */

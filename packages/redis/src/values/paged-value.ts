@@ -39,7 +39,15 @@ export class PagedValue {
     const { kind, size, sizeBytes } = this.collection;
     const members = this.collection.range(0, size);
     if ((kind !== 'hash' && kind !== 'set') || size > sortedMax || sizeBytes > limits.commandBytesMax) return members;
-    return [...members].sort((left, right) => left.score - right.score);
+    // The scores count the insertions. Using them as indexes normally sorts the members, and `sort` then takes one pass.
+    const [byScore, tied]: [CollectionMember[], CollectionMember[]] = [[], []];
+    for (const member of members) {
+      if (byScore[member.score] === undefined) byScore[member.score] = member;
+      else tied.push(member);
+    }
+    return Object.values(byScore)
+      .concat(tied)
+      .sort((left, right) => left.score - right.score);
   }
 }
 

@@ -23,7 +23,7 @@ import { murmur3 } from '@holdfast/tables';
 import { decodeHead, type Head, leafTypes, newHead } from './head.ts';
 import { FIRST_ENTRY, type Page, type Part, pageTypes, parts } from './page.ts';
 import { Pager, type ReadPage } from './pager.ts';
-import { type Bound, type Position, Tree } from './tree.ts';
+import { type Bound, Tree } from './tree.ts';
 
 const none = new Uint8Array(0);
 /** The MessagePack overhead of a sorted set's member: an array header, a string header and the score. */
@@ -75,7 +75,8 @@ export class PagedCollection implements Collection {
   }
 
   *range(from: number, to: number, isReverse = false): Generator<CollectionMember> {
-    for (const position of this.members.range(from, to, isReverse)) yield this.#memberAt(position);
+    for (const { leaf, offsets } of this.members.range(from, to, isReverse))
+      for (const at of offsets) yield this.#memberAt(leaf, at);
   }
 
   countBelow(score: number | undefined, name: Uint8Array | undefined, orEqual: boolean): number {
@@ -87,14 +88,16 @@ export class PagedCollection implements Collection {
     const items: CollectionMember[] = [];
     let left = Math.max(1, count);
     let lastHash = -1;
-    for (const position of tree.range(tree.bound(cursor, undefined, false).count, tree.count)) {
-      const hash = position.leaf.keyAt(position.at);
-      // The cursor is a hash, so all members with the same hash must be returned in one call.
-      if (left <= 0 && hash !== lastHash) return { cursor: hash, items };
-      const member = this.#memberAt(position);
-      if (!this.#isStale(member.score, member.name)) items.push(member);
-      lastHash = hash;
-      left -= 1;
+    for (const { leaf, offsets } of tree.range(tree.bound(cursor, undefined, false).count, tree.count)) {
+      for (const at of offsets) {
+        const hash = leaf.keyAt(at);
+        // The cursor is a hash, so all members with the same hash must be returned in one call.
+        if (left <= 0 && hash !== lastHash) return { cursor: hash, items };
+        const member = this.#memberAt(leaf, at);
+        if (!this.#isStale(member.score, member.name)) items.push(member);
+        lastHash = hash;
+        left -= 1;
+      }
     }
     return { cursor: 0, items };
   }
@@ -189,7 +192,7 @@ export class PagedCollection implements Collection {
     return this.#byName.count > this.size && !this.members.bound(score, name, true).isEqual;
   }
 
-  #memberAt({ leaf, at }: Position): CollectionMember {
+  #memberAt(leaf: Page, at: number): CollectionMember {
     const name = this.#copy(leaf, at, parts.name);
     return { name, value: this.#copy(leaf, at, parts.value), score: leaf.scoreAt(at) };
   }

@@ -8,13 +8,10 @@ import { collectionPageBytes } from '@holdfast/protocol';
 import { CHILD_BYTES, type Child, type Entry, FIRST_ENTRY, Page, pageTypes, parts } from './page.ts';
 import type { Pager } from './pager.ts';
 
-export interface Position {
+/** The result of `Tree.bound`. Its leaf and offset are those of the last entry counted, if there is one. */
+export interface Bound {
   readonly leaf: Page;
   readonly at: number;
-}
-
-/** The result of `Tree.bound`. Its position is that of the last entry counted, if there is one. */
-export interface Bound extends Position {
   readonly count: number;
   readonly isEqual: boolean;
 }
@@ -79,7 +76,8 @@ export class Tree {
   }
 
   /** Yields the entries with ranks from `from` up to but excluding `to`, clamped to the tree's size. */
-  *range(from: number, to: number, isReverse = false): Generator<Position> {
+  /** Yields the offsets of the entries with these ranks, one leaf at a time. */
+  *range(from: number, to: number, isReverse = false): Generator<{ leaf: Page; offsets: number[] }> {
     let [low, high] = [Math.max(0, from), Math.min(to, this.count)];
     while (low < high) {
       const { leaf, firstRank } = this.#leafOf(isReverse ? high - 1 : low);
@@ -90,7 +88,7 @@ export class Tree {
       if (offsets.length === 0) throw new Error('a leaf has fewer entries than its parent counts');
       if (isReverse) high -= offsets.length;
       else low += offsets.length;
-      for (const at of isReverse ? offsets.reverse() : offsets) yield { leaf, at };
+      yield { leaf, offsets: isReverse ? offsets.reverse() : offsets };
     }
   }
 
