@@ -7,7 +7,6 @@ import { generateKeyPair } from '@libp2p/crypto/keys';
 import type { Libp2p } from '@libp2p/interface';
 import { peerIdFromPrivateKey } from '@libp2p/peer-id';
 import { tcp } from '@libp2p/tcp';
-import { yamux } from '@libp2p/yamux';
 import { createLibp2p, type Libp2pOptions } from 'libp2p';
 import { BACKLOG, type CopyDescriptor } from './acceptors.ts';
 import { type Address, formatAddress, parseAddress } from './address.ts';
@@ -16,14 +15,13 @@ import { problemOf, TransportError } from './errors.ts';
 import type { GossipComponents } from './gossip.ts';
 import { guardedTcp } from './guarded-tcp.ts';
 import { decodePrivateKey } from './identity.ts';
-import { withLazyWindows } from './lazy-windows.ts';
 import type { HostLimits } from './limits.ts';
 import { toMultiaddr } from './multiaddr.ts';
+import { muxerFactory } from './muxer.ts';
 import { names } from './names.ts';
 import { nativeTls } from './native-tls.ts';
 import type { Gossip } from './ports.ts';
 import { quietLogger } from './quiet-logger.ts';
-import { withSafeWrites } from './safe-muxer.ts';
 import { ownContext } from './secure-context.ts';
 
 export interface HostOptions {
@@ -69,16 +67,13 @@ export async function startNode(settings: HostOptions, limits: HostLimits): Prom
     transports: [transport],
     connectionEncrypters: [nativeTls(context)],
     streamMuxers: [
-      withSafeWrites(
-        withLazyWindows(
-          yamux({
-            maxInboundStreams: 1_024,
-            maxOutboundStreams: 1_024,
-            // A paused stream may still receive a full window. The read buffer must hold that, or the stream is reset.
-            streamOptions: { maxStreamWindowSize: 1_048_576, maxReadBufferLength: 8 * 1_048_576 },
-          }),
-        ),
-      ),
+      () =>
+        muxerFactory({
+          maxInboundStreams: 1_024,
+          maxOutboundStreams: 1_024,
+          // A paused stream may still receive a full window. The read buffer must hold that, or the stream is reset.
+          streamOptions: { maxStreamWindowSize: 1_048_576, maxReadBufferLength: 8 * 1_048_576 },
+        }),
     ],
     connectionManager: {
       maxConnections: limits.connectionsMax,

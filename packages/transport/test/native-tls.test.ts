@@ -21,7 +21,7 @@ import {
   withCode,
 } from '../../../test-kit/src/hosts.ts';
 import { parseAddress } from '../src/index.ts';
-import { withLazyWindows } from '../src/lazy-windows.ts';
+import { muxerFactory } from '../src/muxer.ts';
 import { quietLogger } from '../src/quiet-logger.ts';
 
 /** A libp2p node as its documentation sets it up, without anything of ours. */
@@ -98,7 +98,7 @@ describe('the encrypted connection', () => {
       addEventListener: () => {},
       send: (bytes: Uint8Array | { subarray(): Uint8Array }) => sent.push(bytes.subarray()) > 0,
     };
-    const factory = withLazyWindows(yamux({ enableKeepAlive: false }))();
+    const factory = muxerFactory({ enableKeepAlive: false });
     const muxer = factory.createStreamMuxer(connection as never);
     const stream = await muxer.createStream();
     await sleep(0);
