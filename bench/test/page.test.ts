@@ -11,9 +11,10 @@ const command = [process.execPath, pathOf('../../scripts/run.mjs'), '--source', 
 describe('the benchmark of a page', () => {
   it('measures commands, hashes and Express on Holdfast with leases, with and without a due write', async function () {
     if (process.platform !== 'linux' || findProgram('cc') === undefined) skip(this, 'it needs Linux and a C compiler');
-    const options = '--systems leases --pages commands,hash,express --round-trips 1 --seconds 0 --warm-up 0'.split(' ');
-    const { code, stdout, stderr } = await runProgram([...command, ...options], { cwd: pathOf('../..') });
+    const options = '--systems leases --pages commands,hash,express --round-trips 1 --seconds 0 --warm-up 0 --idle 1';
+    const { code, stdout, stderr } = await runProgram([...command, ...options.split(' ')], { cwd: pathOf('../..') });
     assert.equal(code, 0, stderr);
+    assert.match(stdout, /^\| Holdfast [\d.]+, leases +\| +[\d.]+ \|$/m);
     const rows = [...stdout.matchAll(/^\| (.+?) +\| +1 \| +[\d.]+\/[\d.]+\/[\d.]+ \|$/gm)].map(([, page]) => page);
     assert.deepEqual(rows, [
       'two reads',

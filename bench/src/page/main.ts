@@ -12,7 +12,7 @@ import { machineLine } from '../report.ts';
 import { runBenchmark } from '../run-benchmark.ts';
 import { djangoSite, expressSite } from './applications.ts';
 import { commandSite, hashSite } from './commands.ts';
-import { measure, type Result, warmUp } from './rounds.ts';
+import { measure, measureIdle, type Result, warmUp } from './rounds.ts';
 import type { Site } from './site.ts';
 import { type Store, startEtcd, startHoldfast, startValkey } from './stores.ts';
 import { ZoneNetwork, zones } from './zones.ts';
@@ -24,6 +24,8 @@ const usage = `usage: npm run bench:page -- [options]
   --beside DIR        the built clone that is the system "other" (default: the previous release, which is built if necessary)
   --round-trips LIST  milliseconds between zones; each is measured (default: 1,2)
   --seconds N         for each page and round trip, shared by the systems (default: 28)
+  --pause N           milliseconds between pages; 16 gives about 50 pages a second (default: 4)
+  --idle N            finally, measure the CPU time of the idle servers for N seconds (default: 0)
   --warm-up N         unmeasured seconds of commands on each Holdfast; all else gets a quarter (default: 10)
   --directory DIR     where the servers keep their data
 
@@ -43,7 +45,7 @@ const NODE_CHOICE_MS = 4_000;
 function parse() {
   const text = { type: 'string' } as const;
   const lists = { pages: text, systems: text, 'round-trips': text };
-  const options = { ...lists, beside: text, seconds: text, 'warm-up': text, directory: text };
+  const options = { ...lists, beside: text, seconds: text, pause: text, idle: text, 'warm-up': text, directory: text };
   try {
     return parseArgs({ options: { ...options, help: { type: 'boolean', short: 'h' } } }).values;
   } catch (error) {
@@ -63,6 +65,8 @@ function parseOptions() {
     roundTripsMs: (values['round-trips'] ?? '1,2').split(',').map((each) => number('--round-trips', each, 0, 50)),
     // A session of the applications expires after `ttlsMs.due`, and must outlast the measurement.
     seconds: number('--seconds', values.seconds ?? '28', 0, 80),
+    pauseMs: number('--pause', values.pause ?? '4', 0, 100),
+    idleSeconds: number('--idle', values.idle ?? '0', 0, 600),
     warmUpSeconds: number('--warm-up', values['warm-up'] ?? '10', 0, 80),
   };
 }
@@ -115,7 +119,7 @@ async function comparePage(page: keyof typeof pages, stores: readonly Store[], n
       console.error(
         `${title}: a round trip takes ${betweenMs.toFixed(2)} ms between zones, and ${withinMs.toFixed(2)} ms within one`,
       );
-      const results = await measure(sites, options.seconds);
+      const results = await measure(sites, options.seconds, options.pauseMs);
       results.forEach(printDetails);
       for (const isDue of [false, true]) {
         const own = stores.map((store) => results.find((each) => each.site.store === store && each.isDue === isDue));
@@ -149,6 +153,11 @@ async function main(): Promise<number> {
     console.log(
       `Each cell has the median, the p99 and the CPU time of the servers, in ms.\n\n${markdownTable(lines, 1)}`,
     );
+    if (options.idleSeconds > 0) {
+      const cpuMs = await measureIdle(stores, options.idleSeconds);
+      const rows = stores.map(({ title }, at) => [title, cpuMs[at]?.toFixed(1) ?? '']);
+      console.log(`\n${markdownTable([['idle servers', 'CPU time, ms a second'], ...rows], 1)}`);
+    }
     return 0;
   } finally {
     for (const scene of [...Scene.open].reverse()) await scene[Symbol.asyncDispose]();

@@ -3,12 +3,11 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { DUE_AFTER_MS, type OpenPage, type Site, ttlsMs } from './site.ts';
-import { urlOf } from './stores.ts';
+import { type Store, urlOf } from './stores.ts';
 import { zones } from './zones.ts';
 
 /** In a turn, each user opens one page. */
 const USERS = 10 * zones.length;
-const PAUSE_MS = 4;
 const WARM_UP_USERS = 2 * zones.length;
 let lastUser = 0;
 
@@ -48,8 +47,18 @@ export async function warmUp(site: Site, seconds: number): Promise<void> {
   await Promise.all([...readers.map((reader) => repeat([reader])), repeat(writers)]);
 }
 
-/** Runs whole rounds, in two alternating orders, for at least `seconds`. */
-export async function measure(sites: readonly Site[], seconds: number): Promise<Result[]> {
+/** The milliseconds of CPU time that each store uses in a second without requests. All are measured at once. */
+export async function measureIdle(stores: readonly Store[], seconds: number): Promise<number[]> {
+  const beforeMs = stores.map(({ scene }) => cpuMsOf(scene.processIds));
+  await sleep(1_000 * seconds);
+  return stores.map(({ scene }, at) => (cpuMsOf(scene.processIds) - (beforeMs[at] ?? 0)) / seconds);
+}
+
+/**
+ * Runs whole rounds, in two alternating orders, for at least `seconds`.
+ * @param pauseMs between the end of a page and the start of the next
+ */
+export async function measure(sites: readonly Site[], seconds: number, pauseMs: number): Promise<Result[]> {
   const contenders: Contender[] = [];
   for (const site of sites) {
     for (const isDue of site.hasLogins ? [false, true] : [false]) {
@@ -65,12 +74,12 @@ export async function measure(sites: readonly Site[], seconds: number): Promise<
     const half = contenders.length >> 1;
     const order =
       round % 2 === 0 ? contenders : [...contenders.slice(0, half).reverse(), ...contenders.slice(half).reverse()];
-    for (const contender of order) await takeTurn(contender);
+    for (const contender of order) await takeTurn(contender, pauseMs);
   }
   return contenders;
 }
 
-async function takeTurn(contender: Contender): Promise<void> {
+async function takeTurn(contender: Contender, pauseMs: number): Promise<void> {
   const { site, isDue, users, latenciesMs } = contender;
   const { kind, title, scene } = site.store;
   const verifies = kind === 'holdfast' && latenciesMs.length === 0;
@@ -79,7 +88,7 @@ async function takeTurn(contender: Contender): Promise<void> {
   const beforeMs = cpuMsOf(scene.processIds);
   for (const openPage of users) {
     latenciesMs.push(await openPage());
-    await sleep(PAUSE_MS);
+    await sleep(pauseMs);
   }
   contender.cpuMs += cpuMsOf(scene.processIds) - beforeMs;
   contender.idleSinceMs = performance.now();
