@@ -49,7 +49,7 @@ describe("the batches of a proxy's single GETs", () => {
       [lengths(300, 0), lengths(8, 60_000)],
       [
         [256, 44],
-        [5, 3],
+        [4, 4],
       ],
     );
   });
