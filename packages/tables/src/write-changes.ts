@@ -5,6 +5,7 @@ import { changeCursors, pointToEntry } from './change-cursor.ts';
 import { AddressList } from './memory/address-list.ts';
 import type { ChangesView } from './memory/changes.ts';
 import { marks } from './memory/entries.ts';
+import type { Address } from './memory/heap.ts';
 import type { Pacer } from './pacer.ts';
 import { overflowBytesOf, type TableParts } from './table-parts.ts';
 
@@ -14,30 +15,43 @@ import { overflowBytesOf, type TableParts } from './table-parts.ts';
  * @returns the bytes written
  */
 export async function writeChanges(table: TableParts, frozen: ChangesView, pacer: Pacer): Promise<number> {
-  const { format, changes, stored, overflow } = table;
+  const { format, changes, stored } = table;
   const { entries } = changes;
   const writer = new RunWriter(stored, pacer);
   const overflowing = new AddressList();
+  const deletions = new AddressList();
+  // Deletions write no row, so they are set aside before the sorting.
+  const isWritten = (_: unknown, address: Address): boolean => {
+    if (!entries.hasMark(address, marks.deleted)) return true;
+    deletions.push(address);
+    return false;
+  };
   for (const lists of frozen.lists) {
     if (lists === undefined) continue;
-    const cursor = new MergeCursor(await changeCursors(table, lists, pacer));
+    const cursor = new MergeCursor(await changeCursors(table, lists, pacer, isWritten));
     for (let row = cursor.next(); row !== undefined; row = cursor.next()) {
-      const { address } = row;
-      const isDeleted = entries.hasMark(address, marks.deleted);
-      const overflowBytes = isDeleted ? 0 : overflowBytesOf(format, row);
-      // `marks.stored` means that the key had a row on disk, but the table may since have discarded it as expired.
-      stored.removeKey(row, entries.hasMark(address, marks.stored) && format.discardsExpired !== true, pacer);
-      if (!entries.hasMark(address, marks.sameOverflow)) {
-        overflow.removeKey(row, entries.hasMark(address, marks.storedOverflow), pacer);
-        if (overflowBytes > 0) overflowing.push(address);
-      }
-      if (isDeleted ? pacer.spend(1) : writer.add(row, row.valueAt, row.end - overflowBytes)) await writer.catchUp();
+      const overflowBytes = overflowBytesOf(format, row);
+      removeReplaced(table, row, pacer);
+      if (overflowBytes > 0 && !entries.hasMark(row.address, marks.sameOverflow)) overflowing.push(row.address);
+      if (writer.add(row, row.valueAt, row.end - overflowBytes)) await writer.catchUp();
     }
   }
   await writer.endSegment();
+  for (let i = 0, row = new Row(); i < deletions.length; i += 1) {
+    removeReplaced(table, pointToEntry(row, table, deletions.at(i)), pacer);
+    if (pacer.spend(1)) await pacer.pause();
+  }
   const overflowBytes = await writeOverflow(table, overflowing, pacer);
   await changes.end(frozen, pacer);
   return writer.writtenBytes + overflowBytes;
+}
+
+function removeReplaced({ format, changes: { entries }, stored, overflow }: TableParts, row: Row, pacer: Pacer): void {
+  const { address } = row;
+  // `marks.stored` means that the key had a row on disk, but the table may since have discarded it as expired.
+  stored.removeKey(row, entries.hasMark(address, marks.stored) && format.discardsExpired !== true, pacer);
+  if (!entries.hasMark(address, marks.sameOverflow))
+    overflow.removeKey(row, entries.hasMark(address, marks.storedOverflow), pacer);
 }
 
 async function writeOverflow(table: TableParts, addresses: AddressList, pacer: Pacer): Promise<number> {
