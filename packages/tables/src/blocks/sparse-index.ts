@@ -1,4 +1,5 @@
 import { firstWhere } from '@holdfast/base';
+import { textAt } from '@holdfast/protocol';
 import { hashIdAt, mix } from '../murmur3.ts';
 import type { BlockIo } from './block-io.ts';
 import { BloomFilter } from './bloom-filter.ts';
@@ -12,6 +13,9 @@ const STRING_BYTES = 28;
 
 /** Converts a key to a string with one character per byte. Such strings sort like keys, and are smaller than byte arrays. */
 export function sortKeyOf(key: Uint8Array): string {
+  // ASCII, the usual case, decodes several times faster without a Buffer.
+  const text = textAt(key, 0, key.length);
+  if (text?.length === key.length) return text;
   return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
