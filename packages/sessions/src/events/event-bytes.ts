@@ -110,24 +110,8 @@ export function sizeOf({ id, data, metadata, details }: SessionEvent): number {
 
 /** The bytes that count against the event log's size limit: the data, plus ID bytes beyond `legacyLimits.idBytesMax`. */
 export function dataBytesOf({ id, data }: SessionEvent): number {
-  return (data?.length ?? 0) + (id.length * 3 > legacyLimits.idBytesMax ? excessOf(utf8Bytes(id)) : 0);
-}
-
-function excessOf(idBytes: number): number {
-  return Math.max(0, idBytes - legacyLimits.idBytesMax);
-}
-
-/** Like `dataBytesOf`, for an encoded event. */
-export function readDataBytes(from: PackReader): number {
-  from.array();
-  // Skip to the data, and note the ID's length on the way.
-  for (let i = 0; i < 3; i++) from.skip();
-  const idBytes = from.skip();
-  from.skip();
-  from.array();
-  for (let i = 0; i < 9; i++) from.skip();
-  for (let left = from.array(); left > 0; left -= 1) from.skip();
-  return from.skip() + excessOf(idBytes);
+  const { idBytesMax } = legacyLimits;
+  return (data?.length ?? 0) + (id.length * 3 > idBytesMax ? Math.max(0, utf8Bytes(id) - idBytesMax) : 0);
 }
 
 export function readCursor(from: PackReader): EventCursor {

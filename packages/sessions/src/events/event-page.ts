@@ -1,7 +1,7 @@
 import type { EventCursor, SessionEvent } from '@holdfast/protocol';
 import { PackReader } from '../pack-reader.ts';
 import { PackWriter } from '../pack-writer.ts';
-import { dataBytesOf, readCursor, readDataBytes, readEvent, readTimeMs, writeEvent } from './event-bytes.ts';
+import { dataBytesOf, readCursor, readEvent, readTimeMs, writeEvent } from './event-bytes.ts';
 
 /** The limits of one page. Never lower them, because stored pages must fit when they are loaded. */
 const PAGE_EVENTS = 128;
@@ -24,9 +24,10 @@ export class EventPage {
   readonly #events: PackWriter;
   /** Where each event begins, and where the last one ends. */
   readonly #starts = new Uint32Array(PAGE_EVENTS + 1);
+  /** The total `dataBytesOf` the events before each position. */
+  readonly #dataStarts = new Uint32Array(PAGE_EVENTS + 1);
   readonly #reader = new PackReader();
   #count = 0;
-  #dataBytes = 0;
   #isClosed = false;
 
   constructor(key: Uint8Array, capacityBytes: number) {
@@ -46,7 +47,7 @@ export class EventPage {
   }
 
   get isClosed(): boolean {
-    return this.#isClosed || this.#count === PAGE_EVENTS || this.#dataBytes > PAGE_DATA_BYTES;
+    return this.#isClosed || this.#count === PAGE_EVENTS || (this.#dataStarts[this.#count] ?? 0) > PAGE_DATA_BYTES;
   }
 
   close(): void {
@@ -58,7 +59,7 @@ export class EventPage {
     writeEvent(this.#events, event);
     this.#count += 1;
     this.#starts[this.#count] = this.#events.length;
-    this.#dataBytes += dataBytesOf(event);
+    this.#dataStarts[this.#count] = (this.#dataStarts[this.#count - 1] ?? 0) + dataBytesOf(event);
   }
 
   /** The event's data is a view of the page, which is safe because pages are append-only. */
@@ -76,7 +77,7 @@ export class EventPage {
 
   /** The event's charge against the byte limit of the event log. */
   dataBytesAt(position: number): number {
-    return this.#dataBytes === 0 ? 0 : readDataBytes(this.#at(position));
+    return (this.#dataStarts[position + 1] ?? 0) - (this.#dataStarts[position] ?? 0);
   }
 
   isMatch(position: number, matches: (from: PackReader) => boolean): boolean {

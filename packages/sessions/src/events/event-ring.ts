@@ -14,8 +14,8 @@ const dataBytesMax = new Threshold('sessions.keptEventDataBytes', 16 * 1_048_576
  * of old events.
  */
 const PUSHED_OUT_BYTES = 4_096;
-/** A new page is allocated with the size of the previous one. These are the initial and the largest capacity. */
-const capacityBytes = { first: 4_096, max: 131_072 } as const;
+/** A new page is a little larger than the previous one, so that similar events neither outgrow it nor leave much to trim. */
+const capacity = { firstBytes: 4_096, bytesMax: 131_072, factor: 17 / 16 } as const;
 
 /**
  * The newest events of one kind, bounded by count and by the size of their data. One command's events may exceed the
@@ -146,8 +146,8 @@ export class EventRing {
   #begin(key: Uint8Array): EventPage {
     const last = this.#pages.at(-1);
     last?.close();
-    const sizeBytes = last === undefined ? capacityBytes.first : Math.min(last.sizeBytes, capacityBytes.max);
-    const page = new EventPage(key, sizeBytes);
+    const sizeBytes = last === undefined ? capacity.firstBytes : Math.ceil(capacity.factor * last.sizeBytes);
+    const page = new EventPage(key, Math.min(sizeBytes, capacity.bytesMax));
     this.#pages.push(page);
     return page;
   }
