@@ -77,12 +77,13 @@ function holds({ state, changes, times, recent }: Context, { round, position, re
  * anything changes. The leader executes without those indexes, so this is checked only when the entry is applied.
  * @throws {RequestError} TOO_LARGE
  */
-function checkReplaced({ applied, changes, work }: Context, operations: readonly Effect[]): void {
+function checkReplaced({ applied, changes, contents, work }: Context, operations: readonly Effect[]): void {
   if (countWrites(operations) <= limits.txnOperationsMax) return;
   work.bounded(() => {
     for (const effect of operations) {
       const write = effect.type === 'collection' ? effect.store : effect;
       if (write.type === 'touch' || write.type === 'persist') continue;
+      if (write.type === 'delete') contents.live.userIndexes.expectRemovals(write.ids.length);
       for (const id of write.type === 'delete' ? write.ids : [write.id]) {
         const from = changes.peek(id, hashId(id))?.user ?? null;
         applied.chargeMove(from, write.type === 'delete' ? null : write.keepTtl ? from : write.user);
@@ -124,8 +125,7 @@ export function applyEffects(context: Context, operations: readonly Effect[]): v
     if (operation.type === 'store') runStore(context, operation);
     else if (operation.type === 'touch') runTouch(context, operation, true);
     else if (operation.type === 'persist') runPersist(context, operation);
-    else if (operation.type === 'delete')
-      for (const id of operation.ids) runDelete(context, { type: 'delete', ids: [id] });
+    else if (operation.type === 'delete') runDelete({ ...context, isAtomic: true }, operation);
     else {
       const draft = drafts[next++] as PagedCollection;
       const { id } = operation.store;

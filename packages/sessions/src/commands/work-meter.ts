@@ -4,7 +4,6 @@
  */
 import { Threshold } from '@holdfast/base';
 import { limits, type RequestError, sinceVersion, tooLarge } from '@holdfast/protocol';
-import { utf8 } from '../bytes.ts';
 import type { MachineState } from '../machine-state.ts';
 import type { UserIndexes } from '../records/user-indexes.ts';
 import type { SessionRecord } from '../types.ts';
@@ -48,11 +47,11 @@ export class WorkMeter {
    * Charges an update of a user's session index: twice its size when a log entry first loads it, then a fraction for
    * each edit in place.
    */
-  chargeUserIndex(user: string | null, { table }: UserIndexes): void {
+  chargeUserIndex(user: string | null, userIndexes: UserIndexes): void {
     if (user === null) return;
-    const sizeBytes = table.get(utf8(user))?.length ?? 0;
+    const sizeBytes = userIndexes.sizeBytesOf(user);
     const isLoaded = this.#chargedUsers.has(user);
-    this.#chargedUsers.add(user);
+    if (!isLoaded) this.#chargedUsers.add(user);
     this.charge(isLoaded ? Math.floor(sizeBytes / USER_INDEX_EDIT_DIVISOR) : 2 * sizeBytes);
   }
 

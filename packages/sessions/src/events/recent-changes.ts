@@ -52,11 +52,11 @@ export class RecentChanges {
   }
 
   noteCauses(revision: number, causes: Effects['causes']): void {
-    for (const { id, cause } of causes) {
-      if (cause === 'dropped') continue;
-      this.#causes.set(revision, (this.#causes.get(revision) ?? new Map()).set(hashId(id) | 0, cause));
-      this.#causeCount += 1;
-    }
+    if (causes.length === 0) return;
+    const byHash = this.#causes.get(revision) ?? new Map<number, ChangeCause>();
+    for (const { id, cause } of causes) if (cause !== 'dropped') byHash.set(hashId(id) | 0, cause);
+    if (byHash.size > 0) this.#causes.set(revision, byHash);
+    this.#causeCount += byHash.size;
     if (this.#causeCount < GENERATION_SIZE) return;
     this.#causesBefore = this.#causes;
     this.#causes = new Map();

@@ -51,8 +51,8 @@ export class UserIndexes {
   }
 
   /**
-   * Keeps more disk blocks cached until the next checkpoint, so that an expiry sweep, which visits users in random
-   * order, reads each block only once.
+   * Keeps more disk blocks cached until the next checkpoint, so that an expiry sweep or a flush, which visits users in
+   * random order, reads each block only once.
    */
   expectRemovals(sessions: number): void {
     const { stored, entries } = this.table;
@@ -72,6 +72,11 @@ export class UserIndexes {
       ids.push(textOf(bytes, from, at));
     }
     return { ids, untracked: view.getUint32(start + userIndexAt.untracked) };
+  }
+
+  sizeBytesOf(user: string): number {
+    const address = this.#find(user);
+    return address === 0 ? 0 : this.table.entries.valueBytesOf(address);
   }
 
   hasUntracked(user: string): boolean {
