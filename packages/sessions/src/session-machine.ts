@@ -116,7 +116,7 @@ export class SessionMachine {
     const changes = new AppliedChanges(shared);
     this.#reading = { engine, hashBytes, yieldTurn, versions, sliceBytes: options.blocks?.batchBytes };
     this.#context = { ...shared, versions, changes, applied: changes, staging, hashBytes };
-    this.restores = new Restores({ ...kept, ...this.#reading, staging, flush: () => this.flush() });
+    this.restores = new Restores({ ...kept, ...this.#reading, staging, memory: store, flush: () => this.flush() });
     this.#runner = new CommandRunner(this.#context, changes);
     const applied = { context: this.#context, clients, events: this.#events, restores: this.restores };
     const { observer, erasedIndex = 0 } = options;

@@ -81,10 +81,6 @@ export class MissedDeletions {
     return misses.salvageRevision > 0 || (isOpen(restore) && !misses.hasOverflowed);
   }
 
-  freeMemory(): void {
-    this.#store.tables.misses.entries.freeMemory();
-  }
-
   addId(id: string): void {
     this.#add(keyOf(utf8Copy(id)), everywhere);
   }

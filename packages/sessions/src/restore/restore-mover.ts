@@ -14,6 +14,7 @@ const flushBytes = new Threshold('sessions.restoreFlushBytes', 64 * 1_048_576, [
 export interface RestoreMoverPorts extends RestorePorts {
   readonly staging: RestoreStaging;
   readonly engine: Engine;
+  readonly memory: { freeMemory(): void };
   readonly flush: () => Promise<void>;
   readonly yieldTurn: () => Promise<void>;
 }
@@ -60,9 +61,8 @@ async function tryFlush(ports: RestoreMoverPorts): Promise<boolean> {
 }
 
 function moveChunk(ports: RestoreMoverPorts, restore: RestoreState): void {
-  const { engine, state, contents, staging, tombstones, misses, hashBytes } = ports;
-  const { records, userIndexes } = contents.live;
-  for (const part of [records, userIndexes, tombstones, misses]) part.freeMemory();
+  const { engine, state, staging, memory, hashBytes } = ports;
+  memory.freeMemory();
   const chunk = staging.get(restore.moved);
   if (chunk === undefined) throw engine.reportDamage(`chunk ${restore.moved} of a restore is missing`);
   const target = new RestoreTarget(ports, restore, restore.timeMs);

@@ -45,14 +45,9 @@ export class StagedGeneration {
     const { staged } = this.#ports.contents;
     for (let from = 0; from < records.length; from += GROUP_LENGTH) {
       const group = records.slice(from, from + GROUP_LENGTH);
-      staged.records.table.prefetch(
-        group.map(({ idHash }) => idHash),
-        true,
-      );
-      staged.userIndexes.table.prefetch(
-        group.map(({ user }) => hashId(user ?? '')),
-        true,
-      );
+      const [idHashes, userHashes] = [group.map(({ idHash }) => idHash), group.map(({ user }) => hashId(user ?? ''))];
+      staged.records.table.prefetch(idHashes, true);
+      staged.userIndexes.table.prefetch(userHashes, true);
       for (const record of group) this.#target.add(record);
     }
   }

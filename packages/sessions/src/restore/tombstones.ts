@@ -106,8 +106,8 @@ export class Tombstones {
     this.#table = table;
   }
 
-  freeMemory(): void {
-    this.#table.entries.freeMemory();
+  get isEmpty(): boolean {
+    return this.#table.isEmpty;
   }
 
   /**

@@ -76,8 +76,8 @@ export class Version5Marks {
   }
 
   revocationsOf(id: string, user: string, timeMs: number): Tombstone[] {
-    if (this.#state.version < sinceVersion.missedWrites || this.#get(markIds.ofUser(user), timeMs) === undefined)
-      return [];
+    if (this.#state.version < sinceVersion.missedWrites || this.#tombstones.isEmpty) return [];
+    if (this.#get(markIds.ofUser(user), timeMs) === undefined) return [];
     const prefixes = [''];
     for (const character of charactersOf(id)) prefixes.push(prefixes.at(-1) + character);
     return prefixes.flatMap((prefix) => this.#get(markIds.ofRevocation(user, prefix), timeMs) ?? []);
