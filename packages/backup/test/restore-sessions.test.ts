@@ -8,12 +8,20 @@ import { restoreSessions } from '../src/restore-sessions.ts';
 describe('uploading a restore', () => {
   let calls: string[];
   let staged: number[];
+  /** The chunks that were read and sent while the delayed one had no reply. */
+  let ahead: { read: number; sent: number } | undefined;
 
   function upload({ delayed = -1, damagedAt = -1, revision = 7, mayBlock = true }) {
     calls = [];
     staged = [];
+    ahead = undefined;
+    const counts = { read: 0, sent: 0 };
     const execute = async ({ type, number }: { readonly type: string; readonly number?: number }) => {
-      if (number === delayed) await new Promise(setImmediate);
+      if (number !== undefined) counts.sent += 1;
+      if (number === delayed) {
+        await new Promise(setImmediate);
+        ahead ??= { ...counts };
+      }
       if (number === undefined) calls.push(type);
       else if (number === staged.length) staged.push(number);
       else if (number > staged.length) {
@@ -25,6 +33,7 @@ describe('uploading a restore', () => {
     async function* chunks() {
       for (let i = 0; i < 10; i++) {
         if (i === damagedAt) throw new Error('damaged');
+        counts.read += 1;
         yield { chunk: new Uint8Array(400_000), sessions: 1, hasCollections: false };
       }
     }
@@ -39,6 +48,11 @@ describe('uploading a restore', () => {
     await upload({ delayed: 2 });
     assert.equal(staged.length, 10);
     assert.ok(calls.includes('rejected') && calls.includes('restore-commit'));
+  });
+
+  it('reads one chunk beyond those that it may send', async () => {
+    await upload({ delayed: 0 });
+    assert.deepEqual(ahead, { read: 5, sent: 4 });
   });
 
   it('commits nothing if the backup turns out to be damaged', async () => {
