@@ -17,7 +17,7 @@ const v8Flags = [
   '--no-concurrent-array-buffer-sweeping',
 ];
 
-/** Sets up V8 for a node or proxy. The flags apply to the whole process. */
+/** Sets up V8 for a node, a proxy or a restore. The flags apply to the whole process. */
 export function tuneGarbageCollector(): void {
   setFlagsFromString(v8Flags.join(' '));
 }

@@ -16,6 +16,7 @@ import { ProgressBar } from '../backup/progress-bar.ts';
 import { type ClusterOptions, clusterCommand, warningsOf, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
+import { tuneGarbageCollector } from '../garbage-collector.ts';
 import type { Io } from '../io.ts';
 import { endJsonWarnings, writeJsonWarning } from '../json-stderr.ts';
 import { askAboutLogins, endLoginsOption, printSessionLikeKeys } from '../login-choice.ts';
@@ -68,6 +69,7 @@ export function restoreCommand(io: Io): Command {
 async function restore(io: Io, directory: string, options: RestoreOptions): Promise<void> {
   if (options.replace && options.merge)
     throw usageError('--replace and --merge are mutually exclusive', 'specify only one of them');
+  tuneGarbageCollector();
   const isShown = options.json !== true;
   const warn = warningsOf(io, options);
   if (isShown) {
