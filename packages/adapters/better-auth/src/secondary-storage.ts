@@ -1,20 +1,11 @@
 import { KeyStore, type KeyStoreOptions, ttlMsOf } from '@holdfast/key-store';
+import { currentRequest, type HookContext } from './current-request.ts';
 import { PendingDeletions } from './pending-deletions.ts';
 import { RateLimits } from './rate-limits.ts';
 import { Sessions } from './sessions.ts';
 
 /** `prefix` defaults to `auth:`. */
 export type SecondaryStorageOptions = KeyStoreOptions;
-
-/** The part of Better Auth's hook context that `confirmSignOut` uses. */
-interface HookContext {
-  readonly path: string;
-  readonly context: {
-    readonly secret: string;
-    readonly authCookies: { readonly sessionToken: { readonly name: string } };
-  };
-  getSignedCookie(name: string, secret: string): Promise<string | false | null | undefined>;
-}
 
 /** Better Auth's secondary storage, which holds sessions, rate limits and one-time values. */
 export interface HoldfastSecondaryStorage {
@@ -36,6 +27,7 @@ export interface HoldfastSecondaryStorage {
   /**
    * For Better Auth's `hooks.after`. Better Auth ignores storage errors in a sign-out, and skips the deletion if it
    * cannot read the session first. This hook deletes the session as `delete` does, and fails the request if that fails.
+   * The storage does the same without the hook, but then relies on Better Auth's internals.
    */
   confirmSignOut(hook: HookContext): Promise<void>;
   /** Closes the Holdfast client, unless the application supplied it. */
@@ -59,8 +51,27 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
   const sessions = new Sessions(store);
   const limits = new RateLimits(store.environment);
   const signOuts = new PendingDeletions(store.environment, (key) => store.delete(key));
+  const failedSignOuts = new WeakSet<object>();
+
+  async function confirmSignOut(hook: HookContext): Promise<void> {
+    if (hook.path !== '/sign-out') return;
+    const token = await hook.getSignedCookie(hook.context.authCookies.sessionToken.name, hook.context.secret);
+    if (token) await signOuts.delete(token);
+  }
+
+  /** A sign-out ignores the error, so its reply must wait for a confirmation. */
+  function fail(error: unknown): never {
+    const request = currentRequest();
+    if (request?.path === '/sign-out' && !failedSignOuts.has(request)) {
+      failedSignOuts.add(request);
+      const { json } = request;
+      request.json = (...body) => confirmSignOut(request).then(() => json(...body));
+    }
+    throw error;
+  }
+
   return {
-    get: async (key) => (signOuts.has(key) ? null : textOf(await sessions.get(key))),
+    get: async (key) => (signOuts.has(key) ? null : textOf(await sessions.get(key).catch(fail))),
     getAndDelete: async (key) => textOf((await store.take(key))?.value),
     async increment(key, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
@@ -70,17 +81,12 @@ export function secondaryStorage(options: SecondaryStorageOptions): HoldfastSeco
     },
     async set(key, value, ttlSeconds) {
       const ttlMs = ttlMsOf(ttlSeconds, 1_000);
-      if (ttlMs !== undefined && ttlMs <= 0) await store.delete(key);
-      else await sessions.set(key, value, ttlMs);
+      await (ttlMs !== undefined && ttlMs <= 0 ? store.delete(key) : sessions.set(key, value, ttlMs)).catch(fail);
     },
     async delete(key) {
-      await (sessionToken.test(key) ? signOuts : store).delete(key);
+      await (sessionToken.test(key) ? signOuts : store).delete(key).catch(fail);
     },
-    async confirmSignOut(hook) {
-      if (hook.path !== '/sign-out') return;
-      const token = await hook.getSignedCookie(hook.context.authCookies.sessionToken.name, hook.context.secret);
-      if (token) await signOuts.delete(token);
-    },
+    confirmSignOut,
     close() {
       signOuts.close();
       return store.close();

@@ -55,48 +55,52 @@ describe('Better Auth over three nodes', () => {
     assert.equal(await one.api.getSession({ headers }), null);
   });
 
-  it('fails a sign-out during an outage, and completes it afterwards', async () => {
-    const database = memoryAdapter({ user: [], session: [], account: [], verification: [] });
-    const start = (timeoutMs: number) => {
-      const storage = secondaryStorage({ client: nodes.client, prefix: 'out:', timeoutMs });
-      const auth = betterAuth({
-        database,
-        secret: 'a secret of at least thirty-two characters',
-        baseURL: 'http://127.0.0.1:3000',
-        emailAndPassword: { enabled: true, password: { hash: async () => 'hash' } },
-        secondaryStorage: storage,
-        hooks: { after: createAuthMiddleware(storage.confirmSignOut) },
-        telemetry: { enabled: false },
-        logger: { disabled: true },
-      });
-      return { auth, storage };
-    };
-    const [hasty, patient] = [start(150), start(30_000)];
-    const signUp = async (name: string) => {
-      const body = { email: `${name}@example.com`, password: 'correct horse', name };
-      const { headers, response } = await patient.auth.api.signUpEmail({ body, returnHeaders: true });
-      const cookie = headers.getSetCookie()[0]?.split(';')[0] ?? '';
-      return { token: response.token ?? '', headers: { cookie, origin: 'http://127.0.0.1:3000' } };
-    };
-    const [ada, bob, eve] = [await signUp('ada'), await signUp('bob'), await signUp('eve')];
-    const signOut = ({ auth }: typeof hasty, { headers }: typeof ada) =>
-      auth.handler(new Request('http://127.0.0.1:3000/api/auth/sign-out', { method: 'POST', headers }));
-    assert.equal((await signOut(patient, eve)).status, 200);
+  for (const hasHook of [true, false]) {
+    it(`fails a sign-out during an outage, and completes it afterwards, ${hasHook ? 'with' : 'without'} the hook`, async () => {
+      const database = memoryAdapter({ user: [], session: [], account: [], verification: [] });
+      const start = (timeoutMs: number) => {
+        const storage = secondaryStorage({ client: nodes.client, prefix: 'out:', timeoutMs });
+        const auth = betterAuth({
+          database,
+          secret: 'a secret of at least thirty-two characters',
+          baseURL: 'http://127.0.0.1:3000',
+          emailAndPassword: { enabled: true, password: { hash: async () => 'hash' } },
+          secondaryStorage: storage,
+          hooks: hasHook ? { after: createAuthMiddleware(storage.confirmSignOut) } : {},
+          telemetry: { enabled: false },
+          logger: { disabled: true },
+        });
+        return { auth, storage };
+      };
+      const [hasty, patient] = [start(150), start(30_000)];
+      const signUp = async (name: string) => {
+        const body = { email: `${name}@example.com`, password: 'correct horse', name };
+        const { headers, response } = await patient.auth.api.signUpEmail({ body, returnHeaders: true });
+        const cookie = headers.getSetCookie()[0]?.split(';')[0] ?? '';
+        return { token: response.token ?? '', headers: { cookie, origin: 'http://127.0.0.1:3000' } };
+      };
+      const [ada, bob, eve] = [await signUp('ada'), await signUp('bob'), await signUp('eve')];
+      const signOut = ({ auth }: typeof hasty, { headers }: typeof ada) =>
+        auth.handler(new Request('http://127.0.0.1:3000/api/auth/sign-out', { method: 'POST', headers }));
+      assert.equal((await signOut(patient, eve)).status, 200);
 
-    await nodes.cluster.loseQuorum();
-    try {
-      assert.equal((await signOut(hasty, ada)).status, 500);
-      assert.equal(await hasty.auth.api.getSession({ headers: ada.headers }), null);
-      await assert.rejects(hasty.storage.delete(bob.token));
-      assert.equal(await hasty.storage.get(bob.token), null);
-    } finally {
-      await nodes.cluster.restart();
-    }
-    for (const { headers } of [ada, bob, eve]) {
-      while ((await patient.auth.api.getSession({ headers })) !== null) await sleep(50);
-    }
-    await hasty.storage.close();
-  });
+      await nodes.cluster.loseQuorum();
+      try {
+        const refused = await signOut(hasty, ada);
+        assert.deepEqual([refused.status, refused.headers.getSetCookie()], [500, []]);
+        await assert.rejects(hasty.auth.api.signOut({ headers: ada.headers }));
+        assert.equal(await hasty.auth.api.getSession({ headers: ada.headers }), null);
+        await assert.rejects(hasty.storage.delete(bob.token));
+        assert.equal(await hasty.storage.get(bob.token), null);
+      } finally {
+        await nodes.cluster.restart();
+      }
+      for (const { headers } of [ada, bob, eve]) {
+        while ((await patient.auth.api.getSession({ headers })) !== null) await sleep(50);
+      }
+      await hasty.storage.close();
+    });
+  }
 
   describe('behind its own HTTP handler', () => {
     const database = memoryAdapter({ user: [], session: [], account: [], verification: [] });
