@@ -106,6 +106,30 @@ describe("an application's client", () => {
     });
   }
 
+  for (const [name, open] of Object.entries(clients)) {
+    it(`of ${name} does not repeat a command that was in flight when the outage began`, async () => {
+      const port = await freePort();
+      const first = await startServer((text) => text.includes('DELUSER'), port);
+      using opened = open(port);
+      const send = sendThrough(opened.client);
+      await send('EXISTS', 'key');
+      mock.timers.enable({ apis: ['setTimeout'] });
+      const failure = assert.rejects(send('SESSION.DELUSER', 'ann'), /no reply within 10 s/);
+      await once(first.server, 'silence');
+      mock.timers.tick(10_000);
+      mock.timers.reset();
+      await failure;
+      first[Symbol.dispose]();
+      let received = '';
+      using _ = await startServer((text) => {
+        received += text;
+        return false;
+      }, port);
+      await until('the client reconnects', () => send('EXISTS', 'key').catch(() => undefined));
+      assert.doesNotMatch(received, /DELUSER/);
+    });
+  }
+
   it('is not blamed on the network for a fault of its own', async () => {
     const send = sendThrough({ sendCommand: () => Promise.reject(new TypeError('odd argument')) });
     await assert.rejects(send('EXISTS', 'key'), /the Redis client failed: odd argument/);

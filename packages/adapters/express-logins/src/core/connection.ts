@@ -28,9 +28,12 @@ interface NodeRedis {
 interface IoRedis extends NodeRedis, EventEmitter {
   readonly options?: { readonly keyPrefix?: string };
   readonly status: string;
-  call(...words: string[]): Promise<unknown>;
+  call(this: unknown, ...words: string[]): object;
   connect(): Promise<void>;
 }
+
+/** Makes ioredis's `call` return its command instead of sending it, which spares an import of that optional package. */
+const commandBuilder = { options: {}, sendCommand: (command: object) => command };
 
 /** A client queues commands while it is disconnected. One that has timed out must not run later, when it could end newer logins. */
 export function sendThrough(redisClient: RedisClient): Send {
@@ -51,7 +54,7 @@ function throughNodeRedis(client: NodeRedis): Attempt {
   };
 }
 
-/** ioredis cannot take a command back, so it gets one only when it is ready. */
+/** ioredis cannot take a command back, and resends it after any outage. So a command that has failed becomes a PING. */
 function throughIoRedis(client: IoRedis): Attempt {
   // ioredis would add its prefix to the key of a GET, but not to that of a SESSION.CREATE.
   if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
@@ -67,7 +70,14 @@ function throughIoRedis(client: IoRedis): Attempt {
       await ready;
       if (timeout.hasPassed) return undefined;
     }
-    return client.call(...words);
+    const command = client.call.call(commandBuilder, ...words);
+    const disarm = () => Object.assign(command, { name: 'ping', args: [] });
+    timeout.onPassed = disarm;
+    // The client's own `commandTimeout` leaves the command in its queue too.
+    return client.sendCommand(command).catch((error: unknown) => {
+      disarm();
+      throw error;
+    });
   };
 }
 
