@@ -9,8 +9,9 @@ const ENTRIES_MAX = 100;
 const keyOfUser = /^(.*?)(?:active-sessions-|revoked-sessions-before-)/s;
 /** What follows the prefix in a session's key. */
 const token = /^[a-z\d]{32}$/i;
-/** What follows it in the keys that hold no login: lists, times of revocations, one-time values and rate limits. */
-const otherKey = /^(?:active-sessions-|revoked-sessions-before-|verification:|(?:[\da-f.:]+|no-trusted-ip)\|)/;
+/** What follows it in the keys that hold no login: lists, revocations, impersonators, one-time values and rate limits. */
+const otherKey =
+  /^(?:active-sessions-|revoked-sessions-before-|impersonator-|verification:|(?:[\da-f.:]+|no-trusted-ip)\|)/;
 
 /** The ID prefixes of the applications that use Better Auth, which keeps a list for each user who has a session. */
 export function betterAuthPrefixes(sample: readonly ListItem[]): string[] {

@@ -1,8 +1,11 @@
 import { invalid, type KeyStore } from '@holdfast/key-store';
+import { currentRequest } from './current-request.ts';
 import { entriesIn, type ListEntry, sessionIn, userOfList } from './stored-values.ts';
 
 /** Bounds each set of tokens. A token is needed only between two consecutive calls of one request. */
 const TOKENS_MAX = 10_000;
+/** Precedes an impersonation's token, in the key that holds the token of its administrator's session. */
+const IMPERSONATOR_PREFIX = 'impersonator-';
 
 /**
  * Reads and writes Better Auth's keys, so that sessions have their user, are all listed, and stay deleted.
@@ -28,10 +31,38 @@ export class Sessions {
     const found = await this.#store.get(key, (value) => sessionIn(key, value)?.user);
     const session = sessionIn(key, found?.value);
     if (session !== undefined) this.#use(session.token);
-    return found?.value;
+    if (session?.impersonatedBy === undefined || (await this.#hasAdministrator(key))) return found?.value;
+    await this.#store.delete(key);
+    return undefined;
   }
 
-  /** @throws {RequestError} VALIDATION for a missing session that comes from neither a login nor a recent read */
+  async #hasAdministrator(impersonation: string): Promise<boolean> {
+    const token = await this.#administratorOf(impersonation);
+    return token !== undefined && (await this.get(token)) !== undefined;
+  }
+
+  async #administratorOf(impersonation: string): Promise<string | undefined> {
+    return (await this.#store.get(IMPERSONATOR_PREFIX + impersonation))?.value as string | undefined;
+  }
+
+  /** Makes a new impersonation require the session of the running request. Better Auth stores only the administrator's ID. */
+  async #bind(impersonation: string, administrator: string, ttlMs: number | undefined): Promise<void> {
+    const caller = currentRequest()?.context.session?.session.token;
+    const session = caller === undefined ? undefined : sessionIn(caller, await this.get(caller));
+    // A plugin that replaces an impersonation's session copies its fields.
+    const token =
+      session && (session.user === administrator ? session.token : await this.#administratorOf(session.token));
+    if (token !== undefined) return this.#store.put(IMPERSONATOR_PREFIX + impersonation, token, { ttlMs });
+    throw invalid(
+      'the impersonation was not stored, because its request has no live session of the administrator',
+      "start it in an endpoint of Better Auth, such as impersonateUser, with the administrator's session",
+    );
+  }
+
+  /**
+   * @throws {RequestError} VALIDATION for a missing session that comes from neither a login nor a recent read, and for a
+   *   new impersonation without its administrator's session
+   */
   async set(key: string, value: string, ttlMs: number | undefined): Promise<void> {
     if (userOfList(key) !== undefined) return this.#setList(key, entriesIn(value), ttlMs);
     const session = sessionIn(key, value);
@@ -39,6 +70,7 @@ export class Sessions {
     const [isNew, wasUsed] = [this.#new.has(key), this.#used.has(key)];
     this.#use(session.token);
     const options = { ttlMs, user: session.user };
+    if (isNew && session.impersonatedBy !== undefined) await this.#bind(key, session.impersonatedBy, ttlMs);
     if (isNew) return this.#store.put(key, value, options);
     // An update of a deleted session is dropped silently, as if it had come just before the deletion.
     if ((await this.#store.replace(key, value, options)) || wasUsed) return;

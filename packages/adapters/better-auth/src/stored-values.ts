@@ -12,6 +12,8 @@ export interface ListEntry {
 
 interface StoredSession extends Omit<ListEntry, 'wasRead'> {
   readonly user: string;
+  /** The administrator's ID, if this is an impersonation. */
+  readonly impersonatedBy: string | undefined;
 }
 
 /** Returns undefined unless `key` names a user's list of sessions. */
@@ -29,9 +31,16 @@ export function entriesIn(list: unknown): ListEntry[] {
  * begins with ours, is not one of ours.
  */
 export function sessionIn(key: string, value: unknown): StoredSession | undefined {
-  const { session } = (parse(value) ?? {}) as { session?: { token: string; userId: unknown; expiresAt: string } };
+  const { session } = (parse(value) ?? {}) as {
+    session?: { token: string; userId: unknown; expiresAt: string; impersonatedBy?: unknown };
+  };
   if (session?.token !== key) return undefined;
-  return { token: session.token, user: String(session.userId), expiresAt: new Date(session.expiresAt).getTime() };
+  return {
+    token: session.token,
+    user: String(session.userId),
+    expiresAt: new Date(session.expiresAt).getTime(),
+    impersonatedBy: session.impersonatedBy ? String(session.impersonatedBy) : undefined,
+  };
 }
 
 function parse(value: unknown): unknown {

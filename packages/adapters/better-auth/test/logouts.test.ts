@@ -143,6 +143,59 @@ describe('logouts of Better Auth, as its README sets it up', () => {
     assert.equal(await nodes.client.count({ user: bob.user }), 0);
   });
 
+  describe('with an impersonation', () => {
+    async function start() {
+      const plugins = [admin({ defaultRole: 'admin', allowImpersonatingAdmins: true }), twoFactor()];
+      const [one, two] = twoInstances({ plugins });
+      const [owner, target] = [await one.signUp(), await one.signUp()];
+      const thief = await one.logIn(owner);
+      const impersonate = async (login: Login, { user }: Login) =>
+        one.loginIn(await one.send('admin/impersonate-user', login, { userId: user }));
+      return { one, two, owner, target, thief, impersonate };
+    }
+
+    const endings: Record<string, (instance: Instance, owner: Login, thief: Login) => Promise<unknown>> = {
+      'a deletion by user': async (_, { user }) => assert.equal((await run('delete', '--user', user)).exitCode, 0),
+      'a revocation of all sessions': (instance, owner) => instance.call('revoke-sessions', owner, {}),
+      'a revocation of the other sessions': (instance, owner) => instance.call('revoke-other-sessions', owner, {}),
+      'a revocation of one session': (instance, owner, { token }) => instance.call('revoke-session', owner, { token }),
+    };
+    for (const [name, end] of Object.entries(endings)) {
+      it(`ends it with the administrator's session, at ${name}`, async () => {
+        const { one, two, owner, target, thief, impersonate } = await start();
+        const first = await impersonate(thief, target);
+        const nested = await impersonate(first, await one.signUp());
+        // This replaces the session with a copy that has a new token.
+        const body = { password: 'correct horse' };
+        const copy = await one.loginIn(await one.send('two-factor/disable', await impersonate(thief, target), body));
+        await end(two, owner, thief);
+        for (const login of [nested, copy, first]) assert.equal(await two.accepts(login), false);
+        assert.equal(await nodes.client.count({ user: target.user }), 1);
+      });
+    }
+
+    it("keeps it if the administrator's other session ends, and lets her return", async () => {
+      const { two, owner, target, thief, impersonate } = await start();
+      const impersonation = await impersonate(owner, target);
+      await two.call('sign-out', thief, {});
+      await two.call('update-user', impersonation, { name: 'Eve' });
+      assert.equal(
+        (await two.loginIn(await two.send('admin/stop-impersonating', impersonation, {}))).token,
+        owner.token,
+      );
+    });
+
+    it("refuses it if the administrator's session ends during the request, or is unknown", async () => {
+      const { one, owner, target } = await start();
+      const { set } = one.storage;
+      one.storage.set = (...call) => run('delete', '--user', owner.user).then(() => set(...call));
+      assert.equal((await one.send('admin/impersonate-user', owner, { userId: target.user })).status, 500);
+      const { internalAdapter } = await one.auth.$context;
+      await assert.rejects(internalAdapter.createSession(target.user, true, { impersonatedBy: owner.user }));
+      assert.equal(await nodes.client.count({ user: target.user }), 1);
+    });
+  });
+
   for (const session of [{ storeSessionInDatabase: true }, { cookieCache: { enabled: true } }]) {
     it(`cannot end a session with ${Object.keys(session)}, as the README says`, async () => {
       const [one] = twoInstances({ session });
