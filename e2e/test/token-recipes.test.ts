@@ -101,6 +101,21 @@ describe("the manual's recipes for Auth.js and tokens", () => {
     });
   }
 
+  it("end a browser's earlier database session when it signs in again by email, and no other device", async () => {
+    async function signIn(visitor: Visitor, email = 'cass@example.com'): Promise<Visitor> {
+      await visitor.post('signin/mail', { email });
+      await visitor.browser.fetch(site.links.get(email) ?? assert.fail());
+      return visitor;
+    }
+    const [visitor, other] = [await signIn(site.visitor('database', '')), await signIn(site.visitor('database', ''))];
+    const user = (await visitor.user()) ?? assert.fail();
+    const thief = visitor.thief();
+    await signIn(visitor);
+    assert.deepEqual(await usersOf(thief, visitor, other), [undefined, user, user]);
+    await signIn(visitor, 'newcomer@example.com');
+    assert.equal((await recipes.logins.devices(user)).length, 1);
+  });
+
   it("end a browser's earlier JWT when another user signs in", async () => {
     const thief = (await site.visitor('jwt', 'cora').signIn()).thief();
     const next = await thief.thief('curt').signIn();

@@ -6,3 +6,8 @@ export const requestHeaders = new AsyncLocalStorage<Headers>();
 export async function headers(): Promise<Headers | undefined> {
   return requestHeaders.getStore();
 }
+
+export async function cookies(): Promise<Map<string, { value: string }>> {
+  const pairs = (await headers())?.get('cookie')?.matchAll(/([^\s;=]+)=([^;]*)/g) ?? [];
+  return new Map(Array.from(pairs, ([, name = '', value = '']) => [name, { value }]));
+}

@@ -17,6 +17,8 @@ export interface Site extends AsyncDisposable {
   readonly recipes: Recipes;
   readonly provider: IdentityProvider;
   readonly configs: Readonly<Record<Setup, AuthConfig>>;
+  /** The last link that the provider `mail` of the setup `database` has sent to each address. */
+  readonly links: ReadonlyMap<string, string>;
   visitor(setup: Setup, account: string): Visitor;
   /** Resolves to the response's status. */
   postLogoutToken(token: string): Promise<number>;
@@ -60,10 +62,17 @@ export async function startSite(directory: string, url: string): Promise<Site> {
     },
   });
   const adapter = adapterFor(createStorage());
+  const links = new Map<string, string>();
+  const sendVerificationRequest = ({ identifier, url }: { identifier: string; url: string }) =>
+    links.set(identifier, url);
+  const database = configOf('database');
+  // Once Auth.js has seen a provider of this type, it refuses every configuration without an adapter. It overlooks `options`.
+  const mail = { id: 'mail', name: 'Email', options: { type: 'email', sendVerificationRequest } };
+  const providers = [database.providers, mail].flat();
   const configs = {
     jwt: recipes.withJwts(configOf('jwt')),
     linking: recipes.withJwts({ ...configOf('linking'), adapter, session: { strategy: 'jwt' } }),
-    database: recipes.withDatabase({ ...configOf('database'), adapter }),
+    database: recipes.withDatabase({ ...database, providers, adapter }),
     provider: recipes.withProvider(configOf('provider')),
     plain: configOf('plain'),
   };
@@ -71,6 +80,7 @@ export async function startSite(directory: string, url: string): Promise<Site> {
     recipes,
     provider,
     configs,
+    links,
     visitor: (setup, account) => new Visitor(`${server.origin}/${setup}`, account),
     async postLogoutToken(token) {
       const response = await fetch(logoutUri, { method: 'POST', body: new URLSearchParams({ logout_token: token }) });
