@@ -19,6 +19,7 @@ describe('a cluster that loses its quorum', () => {
   let address: string;
   let client: Client;
   let watchEnd: Promise<unknown>;
+  const leakedKey = new Uint8Array(32).fill(1);
   const at = (name: string) => join(root, name);
 
   async function start(name: string, ...members: string[]): Promise<string> {
@@ -65,6 +66,7 @@ describe('a cluster that loses its quorum', () => {
     const verifier = { storedKey: new Uint8Array(32), serverKey: new Uint8Array(32) };
     const token = { name: 'web', role: 'app', prefix: null, db: null, validMs: null, ...verifier } as const;
     await client.execute({ type: 'create-token', ...token });
+    await client.execute({ type: 'create-token', ...token, name: 'leaked', storedKey: leakedKey });
     const watch = client.watch({ id: 'watched' });
     await watch.begin();
     watchEnd = watch.next().catch((error: { code: string }) => error.code);
@@ -94,13 +96,33 @@ describe('a cluster that loses its quorum', () => {
     const files = await readdir(at('n1'));
     const { stdout, stderr, exitCode } = await holdfast(['recover', '--data', at('n1')], 'y');
     assert.equal(exitCode, 2);
-    assert.match(stdout, /retires\s+n2 .*sessions\s+4, kept.*logins\s+2, to be decided/s);
-    assert.match(stderr, /deletion was lost become valid again.*revocations.*Fence.*not confirmed/s);
+    assert.match(
+      stdout,
+      /retires\s+n2 .*sessions\s+4, kept.*logins\s+2, to be decided.*tokens\s+web, leaked: to be decided/s,
+    );
+    assert.match(stderr, /deletion was lost become valid again.*Fence.*not confirmed/s);
     await refuses(['recover', '--data', at('n1'), '--yes', '--json'], 2, /2 logins.*--end-logins.*--keep-logins/);
     const dry = await holdfast(['recover', '--data', at('n1'), '--dry-run', '--json']);
     assert.equal(JSON.parse(dry.stdout).recovered, false);
     assert.match((await new FakeIo().run(['recover', '--yes', '--data', at('n1')])).stderr, /--encryption-key-file/);
     assert.deepEqual(await readdir(at('n1')), files);
+  });
+
+  it('keeps no token without a choice, and refuses a wrong one', async () => {
+    const recover = ['recover', '--data', at('n1'), '--yes', '--json'];
+    const undecided = /2 tokens.*web, leaked.*nothing was changed.*--revoke-tokens.*--keep-tokens/;
+    for (const logins of ['--keep-logins', '--end-logins', '--drop-sessions'])
+      await refuses([...recover, logins], 2, undecided);
+    await refuses([...recover, '--keep-logins', '--revoke-tokens', 'web', 'typo'], 2, /no token named typo/);
+    await refuses([...recover, '--keep-tokens', '--revoke-tokens'], 2, /cannot be used with/);
+    assert.equal((await holdfast(['recover', '--data', at('n1')], 'recover', 'keep', 'typo')).exitCode, 2);
+    const planned = async (...flags: string[]) =>
+      JSON.parse((await holdfast(['recover', '--data', at('n1'), '--dry-run', '--json', ...flags])).stdout)
+        .revokedTokens;
+    assert.deepEqual(
+      [await planned(), await planned('--keep-tokens'), await planned('--revoke-tokens')],
+      [null, [], ['web', 'leaked']],
+    );
   });
 
   it('lists what --until and --salvage would drop, and refuses a wrong index', async () => {
@@ -124,14 +146,23 @@ describe('a cluster that loses its quorum', () => {
   });
 
   it('serves its running clients again, with new revisions', async () => {
-    const { exitCode, stderr } = await holdfast(['recover', '--data', at('n1')], 'recover', 'end');
+    const { exitCode, stderr } = await holdfast(['recover', '--data', at('n1')], 'recover', 'end', 'leaked');
     assert.equal(exitCode, 0, stderr);
     assert.match(stderr, /no user or policy: 1/);
     await start('n1');
     assert.deepEqual([await client.get('ann'), await client.get('cart:1')], [undefined, undefined]);
     assert.equal((await client.get('a'))?.data, 1);
     assert.ok((await client.store('b', 2)).revision > 2 ** 40);
-    assert.match(JSON.stringify(await client.execute({ type: 'list-tokens' })), /"name":"web"/);
+    const { items } = await client.execute<'list-tokens'>({ type: 'list-tokens' });
+    assert.deepEqual(
+      items.map(({ name }) => name),
+      ['web'],
+    );
+    const again = { name: 'leaked', role: 'app', prefix: null, db: null, validMs: null } as const;
+    await assert.rejects(
+      client.execute({ type: 'create-token', ...again, storedKey: leakedKey, serverKey: leakedKey }),
+      /revoked/,
+    );
     assert.equal(await watchEnd, 'COMPACTED');
     await refuses(['backup', 'create', at('chain'), '--incremental', '--node', address], 1, /take a full backup/);
   });

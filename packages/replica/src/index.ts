@@ -19,9 +19,10 @@ export {
 } from './peer-codec.ts';
 export { type DowngradeOutcome, downgrade } from './recovery/downgrade.ts';
 export type { Losses } from './recovery/losses.ts';
-export { planRecovery, type RecoveryPlan, recover, undecidedLogins } from './recovery/recover.ts';
+export { planRecovery, type RecoveryPlan, recover, undecidedLogins, undecidedTokens } from './recovery/recover.ts';
 export { salvageSurvivor } from './recovery/salvage.ts';
 export { openSurvivor, type Survivor } from './recovery/survivor.ts';
+export { chosenTokens, type TokenChoice } from './recovery/tokens.ts';
 export { Replica } from './replica.ts';
 export type { FrameInfo, ReplicaParts, ReplicaSettings } from './replica-parts.ts';
 export { gap, type LogPosition } from './state/applied-log.ts';

@@ -1,6 +1,6 @@
 /** `recover --data DIR`: makes a working cluster from one survivor of a lost quorum. */
 import { formatTime } from '@holdfast/base';
-import type { RecoveryPlan, Survivor } from '@holdfast/node/offline';
+import type { RecoveryPlan, Survivor, TokenChoice } from '@holdfast/node/offline';
 import { recoveryArchivePath } from '@holdfast/storage';
 import { type Command, Option } from 'commander';
 import { newCommand } from '../command.ts';
@@ -17,6 +17,8 @@ interface RecoverOptions extends KeyFileFlags {
   readonly endLogins?: true;
   readonly keepLogins?: true;
   readonly dropSessions?: true;
+  readonly revokeTokens?: true | string[];
+  readonly keepTokens?: true;
   readonly until?: number;
   readonly salvage?: true;
   readonly dryRun?: true;
@@ -39,6 +41,13 @@ export function recoverCommand(io: Io): Command {
     .addOption(
       new Option('--drop-sessions', 'delete all sessions and Redis keys').conflicts(['endLogins', 'keepLogins']),
     )
+    .addOption(
+      new Option(
+        '--revoke-tokens [names...]',
+        "revoke these of this node's tokens, or without names all of them",
+      ).conflicts('keepTokens'),
+    )
+    .option('--keep-tokens', "keep this node's tokens, even those whose revocation did not reach it")
     .option(
       '--until <index>',
       'drop this log entry and all later ones',
@@ -62,6 +71,7 @@ async function recover(io: Io, options: RecoverOptions): Promise<void> {
     endLogins: options.endLogins,
     keepLogins: options.keepLogins,
     dropSessions: options.dropSessions === true,
+    tokenChoice: options.keepTokens ? [] : options.revokeTokens === true ? 'all' : options.revokeTokens,
     until: options.until,
     salvage: options.salvage === true,
     dryRun: options.dryRun === true,
@@ -73,8 +83,9 @@ async function recover(io: Io, options: RecoverOptions): Promise<void> {
       return true;
     },
     chooseLogins: (problem) => askAboutLogins(io, output, problem),
+    chooseTokens: (problem) => askAboutTokens(io, output, problem),
   });
-  report = { ...report, loginChoice: plan.loginChoice ?? null };
+  report = { ...report, loginChoice: plan.loginChoice ?? null, revokedTokens: plan.revokedTokens ?? null };
   if (output.json) output.document({ recovered: isRecovered, ...report });
   else if (isRecovered) printNextSteps(output, report);
 }
@@ -95,6 +106,8 @@ function reportOf({ record, machine, commitIndex, losses }: Survivor, plan: Reco
     sessionLikeKeys: plan.sessionLikeKeys,
     loginChoice: plan.loginChoice ?? null,
     dropSessions: plan.dropSessions,
+    tokens: plan.tokens,
+    revokedTokens: plan.revokedTokens ?? null,
     dropped: losses,
     epoch: plan.epoch,
     revision: plan.revision,
@@ -112,6 +125,7 @@ function printPlan(output: Output, report: Report, { until, salvage }: RecoverOp
     ['uncommitted', text(`${report.uncommittedEntries} log entries, applied as they may have been acknowledged`)],
     ['sessions', text(`${report.sessions}, ${sessionsFate(report)}`)],
     ['logins', text(`${report.logins}${report.logins === 0 ? '' : `, ${loginsFate(report)}`}`)],
+    ['tokens', text(report.tokens.length === 0 ? 'none' : `${report.tokens.join(', ')}: ${tokensFate(report)}`)],
     ['revision', text(`${report.lastRevision}, continues at ${report.revision}`)],
     ['old files', text(report.oldFiles)],
   ]);
@@ -128,7 +142,6 @@ function printPlan(output: Output, report: Report, { until, salvage }: RecoverOp
   output.hint(`
 - Writes after the last entry are lost. Of several survivors, recover only the one with the highest term, then index.
 - ${report.dropSessions ? 'Every user is logged out.' : 'Kept keys whose deletion was lost become valid again.'}
-- Lost token revocations are undone: revoke those tokens again.
 - Fence the retired members: if they start with their old data, they can form a second cluster.
 `);
 }
@@ -143,6 +156,21 @@ function loginsFate({ dropSessions, loginChoice }: Report): string {
   return loginChoice === 'keep' ? 'kept' : 'to be decided: --end-logins or --keep-logins';
 }
 
+function tokensFate({ revokedTokens }: Report): string {
+  if (revokedTokens === null) return 'to be decided: --revoke-tokens or --keep-tokens';
+  return revokedTokens.length === 0 ? 'kept' : `TO BE REVOKED: ${revokedTokens.join(', ')}`;
+}
+
+/** @returns undefined without a terminal, or for an empty reply */
+async function askAboutTokens(io: Io, output: Output, problem: string): Promise<TokenChoice | undefined> {
+  if (output.json || !io.stdin.isTTY) return undefined;
+  io.stderr.write(`${problem.charAt(0).toUpperCase()}${problem.slice(1)}.\n`);
+  io.stderr.write('Type the names of those to revoke, or "all", or "none" to accept undone revocations: ');
+  const reply = (await io.stdin.readLine()).trim();
+  if (reply === 'all') return reply;
+  return reply === 'none' ? [] : (reply.match(/[^\s,]+/g) ?? undefined);
+}
+
 async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<void> {
   const statement = 'the other members are fenced, and that writes may be lost';
   if (!json && io.stdin.isTTY) {
@@ -154,9 +182,11 @@ async function askForConfirmation(io: Io, { json }: RecoverOptions): Promise<voi
 
 function printNextSteps(
   output: Output,
-  { survivor, dropped, dropSessions, loginChoice, sessionLikeKeys }: Report,
+  { survivor, dropped, dropSessions, loginChoice, sessionLikeKeys, revokedTokens }: Report,
 ): void {
   if (loginChoice === 'end') printSessionLikeKeys(output, sessionLikeKeys);
+  if (revokedTokens?.length)
+    output.hint(`Revoked ${revokedTokens.join(', ')}. Their clients need new tokens, from holdfast token create.`);
   const hasLosses = !dropSessions && dropped.sessions.length + dropped.unidentifiedSessions > 0;
   const merge = hasLosses
     ? '\n     Then merge the newest backup from before this salvage: holdfast restore BACKUP --merge'

@@ -3,6 +3,7 @@ import { lstat, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { invalid, RequestError } from '@holdfast/protocol';
 import {
+  chosenTokens,
   type DowngradeOutcome,
   downgrade,
   type Losses,
@@ -13,7 +14,9 @@ import {
   type StorageBootPorts,
   type Survivor,
   salvageSurvivor,
+  type TokenChoice,
   undecidedLogins,
+  undecidedTokens,
 } from '@holdfast/replica';
 import { type LoginChoice, type LoginOptions, loginChoiceOf } from '@holdfast/sessions';
 import { DataDirectory, isRecoveryPending, type NodeRecord, reasonOf, settleRecovery } from '@holdfast/storage';
@@ -24,11 +27,12 @@ import { systemClock } from '../system-clock.ts';
 import { systemPlatform } from '../system-platform.ts';
 import { refuseUnfenced } from './fencing.ts';
 
-export type { Losses, RecoveryPlan, Survivor };
+export type { Losses, RecoveryPlan, Survivor, TokenChoice };
 export type StoppedNodeOptions = Pick<NodeConfig, 'dataDirectory' | 'encryptionKeyFile' | 'log'>;
 
 interface RecoverOptions extends StoppedNodeOptions, LoginOptions {
   readonly dropSessions: boolean;
+  readonly tokenChoice?: TokenChoice | undefined;
   /** Drops the log entries from this index on. */
   readonly until?: number | undefined;
   /** Accepts a damaged directory: drops unreadable data, and truncates the log at the first entry that cannot apply. */
@@ -39,6 +43,8 @@ interface RecoverOptions extends StoppedNodeOptions, LoginOptions {
   readonly confirm: (survivor: Survivor, plan: RecoveryPlan) => Promise<boolean>;
   /** Called after `confirm` if the node holds logins, and no option decides about them. Without a choice, the recovery fails. */
   readonly chooseLogins?: (problem: string) => Promise<LoginChoice | undefined>;
+  /** The same for its tokens. */
+  readonly chooseTokens?: (problem: string) => Promise<TokenChoice | undefined>;
 }
 
 interface RecoveryOutcome {
@@ -65,11 +71,15 @@ export function recoverNode(options: RecoverOptions): Promise<RecoveryOutcome> {
     await refuseUnfenced(node.record, []);
     const open = options.salvage ? salvageSurvivor : openSurvivor;
     return withSurvivor(open(node.ports, node.record, { until: options.until }), async (survivor) => {
-      const choices = { dropSessions: options.dropSessions, loginChoice: loginChoiceOf(options) };
+      const { dropSessions, tokenChoice } = options;
+      const choices = { dropSessions, loginChoice: loginChoiceOf(options), tokenChoice };
       let plan = await planRecovery(survivor, { wallMs: systemClock.wallMs(), ...choices });
       if (!(await options.confirm(survivor, plan))) return { survivor, plan, isRecovered: false };
       const problem = undecidedLogins(plan);
       if (problem !== undefined) plan = { ...plan, loginChoice: await options.chooseLogins?.(problem) };
+      const tokenProblem = undecidedLogins(plan) === undefined ? undecidedTokens(plan) : undefined;
+      if (tokenProblem !== undefined)
+        plan = { ...plan, revokedTokens: chosenTokens(plan.tokens, await options.chooseTokens?.(tokenProblem)) };
       // Check again that no member is running: time has passed, and the log may name more members.
       await refuseUnfenced(node.record, plan.retired);
       await recover(node.ports, survivor, plan);

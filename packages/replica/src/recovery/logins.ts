@@ -1,6 +1,7 @@
 /** Counts and ends the logins in a survivor's working copy of its state. */
-import { type Answers, encodeBatch, encodeCommandBody, invalid, limits, operationCodes } from '@holdfast/protocol';
+import { type Answers, invalid, limits } from '@holdfast/protocol';
 import { LoginCounter, type LoginCounts, type SessionMachine, settingsOf } from '@holdfast/sessions';
+import { applyOffline } from './apply-offline.ts';
 import { flushIfDue } from './log-replay.ts';
 
 export async function countLogins(machine: SessionMachine): Promise<LoginCounts> {
@@ -31,10 +32,7 @@ export async function endLogins(machine: SessionMachine): Promise<void> {
 
 /** @returns how many of the keys one command has deleted */
 function deleteFirst(machine: SessionMachine, ids: readonly string[]): number {
-  const body = encodeCommandBody({ type: 'delete', ids });
-  const header = { originNode: 0, originIncarnation: 0, batchNumber: 0, timeMs: machine.logTimeMs };
-  const payload = encodeBatch(header, [{ identity: undefined, operationCode: operationCodes.delete, body }]);
-  const [reply] = machine.apply({ index: machine.appliedIndex + 1, term: machine.appliedTerm, payload }).replies;
+  const reply = applyOffline(machine, { type: 'delete', ids });
   const { deleted = 0, left = 0 } = reply?.ok ? (reply.answer as Answers['delete']) : {};
   if (deleted > 0 && deleted + left === ids.length) return deleted;
   throw invalid('a login cannot be deleted; nothing was changed', 'use --drop-sessions, which deletes all keys');

@@ -22,24 +22,37 @@ import type { StorageBootPorts } from '../state/storage-boot-ports.ts';
 import { countLogins, endLogins } from './logins.ts';
 import { type HistoryPosition, successorOf } from './successor.ts';
 import type { Survivor } from './survivor.ts';
+import {
+  activeTokens,
+  chosenTokens,
+  missingTokenChoice,
+  revokeTokens,
+  type TokenChoice,
+  tokensAtRisk,
+} from './tokens.ts';
 
 export interface RecoveryPlan extends HistoryPosition, LoginCounts {
   readonly survivor: MemberRecord;
   readonly retired: readonly MemberRecord[];
   readonly dropSessions: boolean;
   readonly loginChoice: LoginChoice | undefined;
+  /** The names of the survivor's tokens that have not expired. */
+  readonly tokens: readonly string[];
+  /** Those to revoke. Undefined until the operator has chosen. */
+  readonly revokedTokens: readonly string[] | undefined;
 }
 
 interface PlanOptions {
   readonly wallMs: number;
   readonly dropSessions: boolean;
   readonly loginChoice?: LoginChoice | undefined;
+  readonly tokenChoice?: TokenChoice | undefined;
 }
 
 /** Changes nothing. @throws {RequestError} VALIDATION */
 export async function planRecovery(
   { record, machine, term }: Survivor,
-  { wallMs, dropSessions, loginChoice }: PlanOptions,
+  { wallMs, dropSessions, loginChoice, tokenChoice }: PlanOptions,
 ): Promise<RecoveryPlan> {
   const { nodeId, epoch = 0 } = record;
   const survivor = machine.member(nodeId);
@@ -50,12 +63,15 @@ export async function planRecovery(
     );
   }
   const retired = machine.members.filter((member) => member !== survivor);
+  const tokens = activeTokens(machine);
   return {
     ...successorOf({ epoch, revision: machine.revision, term }, nodeId, wallMs),
     survivor,
     retired,
     dropSessions,
     loginChoice,
+    tokens,
+    revokedTokens: chosenTokens(tokens, tokenChoice),
     ...(await countLogins(machine)),
   };
 }
@@ -66,6 +82,11 @@ export function undecidedLogins({ logins, loginChoice, dropSessions }: RecoveryP
   return loginsAtRisk('this node', logins, "it may lack the cluster's last writes");
 }
 
+/** The same for the plan's tokens. */
+export function undecidedTokens({ tokens, revokedTokens }: RecoveryPlan): string | undefined {
+  return tokens.length === 0 || revokedTokens !== undefined ? undefined : tokensAtRisk(tokens);
+}
+
 /**
  * Carries out a plan, and closes `survivor`. After a crash, the next start has either the old or the new data.
  * @throws {StorageError | RequestError}
@@ -73,6 +94,9 @@ export function undecidedLogins({ logins, loginChoice, dropSessions }: RecoveryP
 export async function recover(ports: StorageBootPorts, survivor: Survivor, plan: RecoveryPlan): Promise<void> {
   const problem = undecidedLogins(plan);
   if (problem !== undefined) throw missingLoginChoice(problem);
+  const tokenProblem = undecidedTokens(plan);
+  if (tokenProblem !== undefined) throw missingTokenChoice(tokenProblem);
+  revokeTokens(survivor.machine, plan.revokedTokens ?? []);
   if (plan.loginChoice === 'end') await endLogins(survivor.machine);
   const record: NodeRecord = {
     ...survivor.record,

@@ -1,5 +1,8 @@
-/** Checks that a recovery keeps no login without the operator's choice, and that ending them drops nothing else. */
-import { isRequestError, type ListItem, loginKeyOf } from '@holdfast/protocol';
+/**
+ * Checks that a recovery keeps no login without the operator's choice, that ending them drops nothing else, and that
+ * revoking the tokens leaves none.
+ */
+import { isRequestError, isTokenExpired, type ListItem, loginKeyOf } from '@holdfast/protocol';
 import { openStorage, planRecovery, recover, type StorageBootPorts, type Survivor } from '@holdfast/replica';
 import type { SessionMachine } from '@holdfast/sessions';
 import { readNodeRecord, settleRecovery } from '@holdfast/storage';
@@ -18,7 +21,7 @@ export async function checkEndedLogins(
   const { machine } = survivor;
   const all = await sessionDigests(machine);
   const others = await sessionDigests(machine, (item) => !isLogin(machine, item));
-  const plan = await planRecovery(survivor, { wallMs, dropSessions: false });
+  const plan = await planRecovery(survivor, { wallMs, dropSessions: false, tokenChoice: 'all' });
   const isRefused = await recover(ports, survivor, plan).then(
     () => false,
     (error: unknown) => {
@@ -50,6 +53,8 @@ async function digestsAfterStart(ports: StorageBootPorts): Promise<Map<string, s
   if (record === undefined) throw new Error('the recovered node has no node.json');
   const { machine, engine, log } = await openStorage(ports, record);
   const digests = await sessionDigests(machine);
+  const token = machine.tokens.list().find((each) => !isTokenExpired(each, machine.logTimeMs));
   for (const part of [machine, engine, log]) await part.close();
+  if (token !== undefined) throw new Violation('tokens return only by choice', `a recovery has kept ${token.name}`);
   return digests;
 }

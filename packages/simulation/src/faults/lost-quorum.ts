@@ -144,7 +144,11 @@ async function attempt(world: World, { machine, isLossless }: Disaster, incarnat
   const survivor = await openSurvivor(ports, record);
   world.checker.replayed(record.nodeId, survivor.machine);
   const choice = isLossless ? ({ dropSessions: false, loginChoice: 'keep' } as const) : { dropSessions: true };
-  await recover(ports, survivor, await planRecovery(survivor, { wallMs: machine.clock.wallMs, ...choice }));
+  await recover(
+    ports,
+    survivor,
+    await planRecovery(survivor, { wallMs: machine.clock.wallMs, tokenChoice: [], ...choice }),
+  );
 }
 
 function offlinePorts(world: World, machine: Machine, incarnation: Incarnation): StorageBootPorts {
