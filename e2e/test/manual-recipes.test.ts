@@ -37,7 +37,7 @@ describe('the recipes', () => {
       [...blockNames].filter((name) => !used.includes(name)),
       [],
     );
-    const others = ['using/redis-applications', 'reference/redis-routes', 'using/redis-cluster-mode'];
+    const others = ['using/redis-applications', 'reference/redis-routes', 'reference/cluster-clients'];
     for (const page of [...frameworkPages, ...others.map((name) => `docs/${name}.md`)]) {
       assert.deepEqual(readFromClone(page).match(/^```(?!sh$)\w+$/gm), null, `${page}: unnamed blocks`);
     }

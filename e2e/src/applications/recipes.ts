@@ -61,7 +61,7 @@ const packagePages = frameworkPages
   .filter((page) => existsSync(new URL(`../../../${page}`, import.meta.url)));
 const plain = [...frameworkPages, ...packagePages].flatMap(blocksOf);
 const workarounds = blocksOf('docs/reference/redis-routes.md');
-const clusterMode = blocksOf('docs/using/redis-cluster-mode.md');
+const clusterMode = blocksOf('docs/reference/cluster-clients.md');
 
 export const blockNames: ReadonlySet<string> = new Set(
   [...plain, ...workarounds, ...clusterMode].map(({ name }) => name),
