@@ -124,7 +124,12 @@ export async function recovered(
   dropSessions = false,
   loginChoice: LoginChoice | undefined = dropSessions ? undefined : 'keep',
 ) {
-  const plan = await planRecovery(survivor, { wallMs: Date.UTC(2030, 0, 1), dropSessions, loginChoice });
+  const plan = await planRecovery(survivor, {
+    wallMs: Date.UTC(2030, 0, 1),
+    dropSessions,
+    loginChoice,
+    tokenChoice: [],
+  });
   await recover(ports, survivor, plan);
   await settleRecovery(ports.disk, ports.directory.path);
   const current = (await readNodeRecord(ports.disk, ports.directory.path)) ?? assert.fail();
