@@ -130,6 +130,28 @@ describe("an application's client", () => {
     });
   }
 
+  it('of ioredis may be behind a wrapper that binds its methods, as a lazy singleton does', async () => {
+    using started = await startServer(() => false);
+    using opened = clients.ioredis((started.server.address() as AddressInfo).port);
+    const wrapper = new Proxy(opened.client, {
+      get(client, name) {
+        const value = Reflect.get(client, name);
+        return typeof value === 'function' ? value.bind(client) : value;
+      },
+    });
+    assert.equal(await sendThrough(wrapper)('EXISTS', 'key'), 1);
+  });
+
+  it('of ioredis may have a call that awaits its reply, as a subclass with metrics does', async () => {
+    using started = await startServer(() => false);
+    using opened = clients.ioredis((started.server.address() as AddressInfo).port);
+    const { call } = opened.client;
+    opened.client.call = async function (this: Redis, ...words: unknown[]) {
+      return await Reflect.apply(call, this, words);
+    };
+    assert.equal(await sendThrough(opened.client)('EXISTS', 'key'), 1);
+  });
+
   it('is not blamed on the network for a fault of its own', async () => {
     const send = sendThrough({ sendCommand: () => Promise.reject(new TypeError('odd argument')) });
     await assert.rejects(send('EXISTS', 'key'), /the Redis client failed: odd argument/);

@@ -28,12 +28,9 @@ interface NodeRedis {
 interface IoRedis extends NodeRedis, EventEmitter {
   readonly options?: { readonly keyPrefix?: string };
   readonly status: string;
-  call(this: unknown, ...words: string[]): object;
+  call(this: unknown, ...words: string[]): Promise<unknown>;
   connect(): Promise<void>;
 }
-
-/** Makes ioredis's `call` return its command instead of sending it, which spares an import of that optional package. */
-const commandBuilder = { options: {}, sendCommand: (command: object) => command };
 
 /** A client queues commands while it is disconnected. One that has timed out must not run later, when it could end newer logins. */
 export function sendThrough(redisClient: RedisClient): Send {
@@ -56,7 +53,7 @@ function throughNodeRedis(client: NodeRedis): Attempt {
 
 /** ioredis cannot take a command back, and resends it after any outage. So a command that has failed becomes a PING. */
 function throughIoRedis(client: IoRedis): Attempt {
-  // ioredis would add its prefix to the key of a GET, but not to that of a SESSION.CREATE.
+  // ioredis cannot add its prefix to the key of a command that it does not know, such as SESSION.CREATE.
   if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
   /** Fails with the client's next error. All waiting commands share it. */
   let ready: Promise<unknown> | undefined;
@@ -70,14 +67,17 @@ function throughIoRedis(client: IoRedis): Attempt {
       await ready;
       if (timeout.hasPassed) return undefined;
     }
-    const command = client.call.call(commandBuilder, ...words);
-    const disarm = () => Object.assign(command, { name: 'ping', args: [] });
-    timeout.onPassed = disarm;
-    // The client's own `commandTimeout` leaves the command in its queue too.
-    return client.sendCommand(command).catch((error: unknown) => {
-      disarm();
-      throw error;
-    });
+    function sendCommand(command: object): Promise<unknown> {
+      const disarm = () => Object.assign(command, { name: 'ping', args: [] });
+      timeout.onPassed = disarm;
+      // The client's own `commandTimeout` leaves the command in its queue too.
+      return client.sendCommand(command).catch((error: unknown) => {
+        disarm();
+        throw error;
+      });
+    }
+    // `call` builds the command, and hands it to its receiver. That spares an import of ioredis, which is optional.
+    return client.call.call({ options: {}, sendCommand }, ...words);
   };
 }
 
