@@ -22,7 +22,16 @@ interface Shared {
 
 const shared = Symbol.for('better-auth:global');
 
+function requests() {
+  return (globalThis as { [shared]?: Shared })[shared]?.context?.endpointContextAsyncStorage;
+}
+
+/** False for a release of Better Auth that lacks the variable, such as 1.3. */
+export function sharesRequests(): boolean {
+  return requests() !== undefined;
+}
+
 /** Returns undefined outside Better Auth's endpoints. */
 export function currentRequest(): AuthRequest | undefined {
-  return (globalThis as { [shared]?: Shared })[shared]?.context?.endpointContextAsyncStorage?.getStore();
+  return requests()?.getStore();
 }

@@ -1,10 +1,10 @@
 import { invalid, type KeyStore } from '@holdfast/key-store';
-import { currentRequest } from './current-request.ts';
-import { entriesIn, type ListEntry, sessionIn, userOfList } from './stored-values.ts';
+import { currentRequest, sharesRequests } from './current-request.ts';
+import { entriesIn, type ListEntry, type StoredSession, sessionIn, userOfList } from './stored-values.ts';
 
 /** Bounds each set of tokens. A token is needed only between two consecutive calls of one request. */
 const TOKENS_MAX = 10_000;
-/** Precedes an impersonation's token, in the key that holds the token of its administrator's session. */
+/** Precedes an impersonation's token, in the key that holds the tokens of the sessions that it requires. */
 const IMPERSONATOR_PREFIX = 'impersonator-';
 
 /**
@@ -37,26 +37,36 @@ export class Sessions {
   }
 
   async #hasAdministrator(impersonation: string): Promise<boolean> {
-    const token = await this.#administratorOf(impersonation);
-    return token !== undefined && (await this.get(token)) !== undefined;
+    const tokens = await this.#requiredBy(impersonation);
+    return tokens.length > 0 && !(await Promise.all(tokens.map((token) => this.get(token)))).includes(undefined);
   }
 
-  async #administratorOf(impersonation: string): Promise<string | undefined> {
-    return (await this.#store.get(IMPERSONATOR_PREFIX + impersonation))?.value as string | undefined;
+  async #requiredBy(impersonation: string): Promise<string[]> {
+    const tokens = (await this.#store.get(IMPERSONATOR_PREFIX + impersonation))?.value as string | undefined;
+    return tokens?.split(',') ?? [];
   }
 
   /** Makes a new impersonation require the session of the running request. Better Auth stores only the administrator's ID. */
   async #bind(impersonation: string, administrator: string, ttlMs: number | undefined): Promise<void> {
-    const caller = currentRequest()?.context.session?.session.token;
-    const session = caller === undefined ? undefined : sessionIn(caller, await this.get(caller));
-    // A plugin that replaces an impersonation's session copies its fields.
-    const token =
-      session && (session.user === administrator ? session.token : await this.#administratorOf(session.token));
-    if (token !== undefined) return this.#store.put(IMPERSONATOR_PREFIX + impersonation, token, { ttlMs });
+    const tokens = await (sharesRequests() ? this.#callerAs(administrator) : this.#ownSessionsOf(administrator));
+    if (tokens.length > 0) return this.#store.put(IMPERSONATOR_PREFIX + impersonation, tokens.join(), { ttlMs });
     throw invalid(
       'the impersonation was not stored, because its request has no live session of the administrator',
       "start it in an endpoint of Better Auth, such as impersonateUser, with the administrator's session",
     );
+  }
+
+  async #callerAs(administrator: string): Promise<string[]> {
+    const caller = currentRequest()?.context.session?.session.token;
+    const session = caller === undefined ? undefined : sessionIn(caller, await this.get(caller));
+    if (session === undefined) return [];
+    // A plugin that replaces an impersonation's session copies its fields.
+    return session.user === administrator ? [session.token] : this.#requiredBy(session.token);
+  }
+
+  /** If the request is unknown, any of these may be its session. */
+  async #ownSessionsOf(administrator: string): Promise<string[]> {
+    return (await this.#indexed(administrator)).flatMap(({ token, impersonatedBy }) => (impersonatedBy ? [] : token));
   }
 
   /**
@@ -87,18 +97,19 @@ export class Sessions {
   async #getList(key: string, user: string): Promise<string | undefined> {
     const [stored, indexed] = await Promise.all([this.#store.get(key), this.#indexed(user)]);
     if (stored === undefined && indexed.length === 0) return undefined;
-    const byToken = new Map([...entriesIn(stored?.value), ...indexed].map((entry) => [entry.token, entry]));
+    const found = indexed.map(({ token, expiresAt }) => ({ token, expiresAt }));
+    const byToken = new Map([...entriesIn(stored?.value), ...found].map((entry) => [entry.token, entry]));
     const entries = [...byToken.values()].sort((left, right) => left.expiresAt - right.expiresAt);
     return JSON.stringify(entries.map((entry): ListEntry => ({ ...entry, wasRead: true })));
   }
 
-  async #indexed(user: string): Promise<ListEntry[]> {
-    const entries: ListEntry[] = [];
+  async #indexed(user: string): Promise<StoredSession[]> {
+    const sessions: StoredSession[] = [];
     for await (const [key, { value }] of this.#store.entries('', user)) {
       const session = sessionIn(key, value);
-      if (session !== undefined) entries.push({ token: session.token, expiresAt: session.expiresAt });
+      if (session !== undefined) sessions.push(session);
     }
-    return entries;
+    return sessions;
   }
 
   #setList(key: string, entries: readonly ListEntry[], ttlMs: number | undefined): Promise<void> {

@@ -10,7 +10,7 @@ export interface ListEntry {
   readonly wasRead?: true;
 }
 
-interface StoredSession extends Omit<ListEntry, 'wasRead'> {
+export interface StoredSession extends Omit<ListEntry, 'wasRead'> {
   readonly user: string;
   /** The administrator's ID, if this is an impersonation. */
   readonly impersonatedBy: string | undefined;

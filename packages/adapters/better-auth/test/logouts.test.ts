@@ -185,6 +185,24 @@ describe('logouts of Better Auth, as its README sets it up', () => {
       );
     });
 
+    it("ends it with any of the administrator's sessions if Better Auth shares no requests, as 1.3 does", async () => {
+      const { one, owner, target, thief } = await start();
+      const token = 'i'.repeat(32);
+      const session = { token, userId: target.user, impersonatedBy: owner.user, expiresAt: new Date(2e12) };
+      const shared = Symbol.for('better-auth:global');
+      const original = Reflect.get(globalThis, shared);
+      Reflect.deleteProperty(globalThis, shared);
+      try {
+        await one.storage.set(`active-sessions-${target.user}`, JSON.stringify([{ token, expiresAt: 2e12 }]), 60);
+        await one.storage.set(token, JSON.stringify({ session }), 60);
+      } finally {
+        Reflect.set(globalThis, shared, original);
+      }
+      assert.notEqual(await one.storage.get(token), null);
+      await one.call('revoke-session', owner, { token: thief.token });
+      assert.equal(await one.storage.get(token), null);
+    });
+
     it("refuses it if the administrator's session ends during the request, or is unknown", async () => {
       const { one, owner, target } = await start();
       const { set } = one.storage;
