@@ -73,6 +73,11 @@ describe('the pages of this repository', () => {
     assert.ok(helps.size >= 20, `pages name most commands, not ${helps.size}`);
   });
 
+  it("give each recovery in a pod a terminal, at which it asks about the survivor's tokens", () => {
+    const page = pages.get('docs/operating/kubernetes-maintenance.md') ?? assert.fail();
+    for (const line of page.match(/kubectl exec .* recover .*--yes.*/g) ?? assert.fail()) assert.match(line, / -it /);
+  });
+
   it('list every client operation with its code', () => {
     const page = readFileSync(new URL('../../docs/reference/client-protocol.md', import.meta.url), 'utf8');
     const documented = [...page.matchAll(/^\| +(\d+) +\| +`([\w-]+)` /gm)].map(([, code, type]) => `${code} ${type}`);

@@ -52,7 +52,9 @@ export async function sharedVolume(user: Workspace): Promise<string> {
 /** Loses two of three encrypted volumes. */
 export async function lostQuorum(user: Workspace): Promise<string> {
   const step = (index: number) => {
-    const commands = block('Recover from a lost quorum', index).replace('--end-logins', '--keep-logins --keep-tokens');
+    const commands = block('Recover from a lost quorum', index)
+      .replace('exec -it', 'exec')
+      .replace('--end-logins', '--keep-logins --keep-tokens');
     const withKeys = commands.replace('recover --data', 'recover --encryption-key-file /etc/holdfast-keys/keys --data');
     return user.run(withKeys, { SURVIVOR: 'holdfast-2' });
   };
