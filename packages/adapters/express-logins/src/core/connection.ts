@@ -28,7 +28,7 @@ interface NodeRedis {
 interface IoRedis extends NodeRedis, EventEmitter {
   readonly options?: { readonly keyPrefix?: string };
   readonly status: string;
-  call(...words: string[]): Promise<unknown>;
+  call(this: unknown, ...words: string[]): Promise<unknown>;
   connect(): Promise<void>;
 }
 
@@ -51,9 +51,9 @@ function throughNodeRedis(client: NodeRedis): Attempt {
   };
 }
 
-/** ioredis cannot take a command back, so it gets one only when it is ready. */
+/** ioredis cannot take a command back, and resends it after any outage. So a command that has failed becomes a PING. */
 function throughIoRedis(client: IoRedis): Attempt {
-  // ioredis would add its prefix to the key of a GET, but not to that of a SESSION.CREATE.
+  // ioredis cannot add its prefix to the key of a command that it does not know, such as SESSION.CREATE.
   if (client.options?.keyPrefix) throw misconfigured('the client must have no keyPrefix. Use the option prefix.');
   /** Fails with the client's next error. All waiting commands share it. */
   let ready: Promise<unknown> | undefined;
@@ -67,7 +67,17 @@ function throughIoRedis(client: IoRedis): Attempt {
       await ready;
       if (timeout.hasPassed) return undefined;
     }
-    return client.call(...words);
+    function sendCommand(command: object): Promise<unknown> {
+      const disarm = () => Object.assign(command, { name: 'ping', args: [] });
+      timeout.onPassed = disarm;
+      // The client's own `commandTimeout` leaves the command in its queue too.
+      return client.sendCommand(command).catch((error: unknown) => {
+        disarm();
+        throw error;
+      });
+    }
+    // `call` builds the command, and hands it to its receiver. That spares an import of ioredis, which is optional.
+    return client.call.call({ options: {}, sendCommand }, ...words);
   };
 }
 
