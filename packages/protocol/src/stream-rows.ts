@@ -14,6 +14,7 @@
  * `g` is the number of a group, and `c` that of a consumer. An ID takes 16 bytes, and -1 stands for null. Numbers have fixed
  * widths, so that updating a number never makes the stream grow.
  */
+import { bufferOf } from './bytes/in-place.ts';
 import { encodeArray, readLength, scan } from './bytes/pack.ts';
 import { textOfBytes } from './bytes/text.ts';
 import type { Collection, CollectionMember } from './collection.ts';
@@ -71,6 +72,7 @@ const lengthBytesByToken: ReadonlyMap<number, number> = new Map(
 );
 const valueBytesMax = { head: 48, group: 32, consumer: 24, pending: 16 + streamLimits.nameBytesMax, owned: 0 } as const;
 const none = Buffer.alloc(0);
+const ENTRY_TOO_LONG = `an entry exceeds ${streamLimits.entryBytesMax} bytes`;
 
 export function formatStreamId(id: StreamId): string {
   return `${id >> 64n}-${BigInt.asUintN(64, id)}`;
@@ -222,11 +224,8 @@ function isArrayToken(token: number): boolean {
 
 /** Checks the value of an entry, and passes the range of each field and value in it to `visit`. */
 function visitFields(bytes: Uint8Array, visit: (from: number, to: number) => void): void {
-  const { entryBytesMax, entryFieldsMax } = streamLimits;
-  const problem =
-    bytes.length > entryBytesMax
-      ? `an entry exceeds ${entryBytesMax} bytes`
-      : scan(bytes, { depthMax: 1, itemsMax: 1 + 2 * entryFieldsMax });
+  demand(bytes.length <= streamLimits.entryBytesMax, ENTRY_TOO_LONG);
+  const problem = scan(bytes, { depthMax: 1, itemsMax: 1 + 2 * streamLimits.entryFieldsMax });
   demand(problem === undefined, problem ?? '');
   const first = bytes[0] ?? 0;
   demand(isArrayToken(first), 'an entry is not an array');
@@ -307,8 +306,7 @@ class RowReader {
   }
 
   name(): Buffer {
-    const { buffer, byteOffset, length } = this.#rest();
-    const name = Buffer.from(buffer, byteOffset, length);
+    const name = bufferOf(this.#rest());
     demand(name.length <= streamLimits.nameBytesMax, `a name exceeds ${streamLimits.nameBytesMax} bytes`);
     return name;
   }

@@ -1,14 +1,14 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import type { ReplyTarget } from '@holdfast/protocol';
-import { GetBatcher } from '../src/access/get-batcher.ts';
+import { getBatcher } from '../src/access/get-batcher.ts';
 import type { Run } from '../src/execution/unit.ts';
 
 describe("the batches of a proxy's single GETs", () => {
   function setUp() {
     const upstreams = new Map(['web', 'shop'].map((name) => [name, {}]));
     const [tasks, sent, targets, ended]: [(() => void)[], string[], ReplyTarget[], string[]] = [[], [], [], []];
-    const batcher = new GetBatcher({ soon: (task) => tasks.push(task), upstreamOf: ({ name }) => upstreams.get(name) });
+    const add = getBatcher({ soon: (task) => tasks.push(task), upstreamOf: ({ name }) => upstreams.get(name) });
     const get = (id: string, name = 'web', readBytes = 0): void => {
       const send = (request: { type: string; ids: string[] }, target: ReplyTarget): void => {
         sent.push(`${name} ${request.type} ${request.ids}`);
@@ -16,7 +16,7 @@ describe("the batches of a proxy's single GETs", () => {
       };
       const requester = { principal: { name }, history: { readBytes }, service: { meter: { countLookup() {} } }, send };
       const run = { requester, units: [], sizeBytes: 10, done: () => ended.push(id) } as unknown as Run;
-      batcher.add({ run, ids: [id], execute: () => sent.push(`${name} executes ${id}`) });
+      add({ run, ids: [id], execute: () => sent.push(`${name} executes ${id}`) });
     };
     const endTurn = (): string[] => {
       for (const task of tasks.splice(0)) task();

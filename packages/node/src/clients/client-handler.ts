@@ -112,7 +112,7 @@ export class ClientHandler {
   membersChanged(): void {
     const { leader, members } = this.#options.welcome();
     const addresses = members.map(({ address }) => address);
-    for (const connection of this.#connections) connection.sendMembers(leader, addresses);
+    for (const connection of this.#connections) connection.sendLeader(leader, addresses);
   }
 
   /** Tells all clients that the node stops, so that they go to another one. */

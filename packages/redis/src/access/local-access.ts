@@ -55,7 +55,7 @@ export class LocalAccess implements ClusterAccess {
   }
 
   get hasLocalState(): boolean {
-    return !readsOnLeader(this.watcher);
+    return !this.watcher.service.isForwarding;
   }
 
   read(run: Run, ports: ReadPorts): void {
@@ -79,11 +79,11 @@ export class LocalAccess implements ClusterAccess {
 
   async queueSizes(queues: readonly WaitQueue[]): Promise<Map<WaitQueue, number>> {
     const reader = this.#queueReader;
-    if (!readsOnLeader(reader)) {
+    if (!reader.service.isForwarding) {
       try {
         return await readView(reader, (view) => new Map(queues.map((queue) => [queue, sizeIn(view, queue)])));
       } catch (error) {
-        if (!readsOnLeader(reader)) throw error;
+        if (!reader.service.isForwarding) throw error;
       }
     }
     return new Map(await countWith((requester, units) => executeOnLeader(this, requester, units), reader, queues));
@@ -127,7 +127,8 @@ export class LocalAccess implements ClusterAccess {
 
 function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
   const { requester, units, done } = run;
-  if (readsOnLeader(requester)) {
+  // While the local replica is unavailable, reads are forwarded to another node.
+  if (requester.service.isForwarding) {
     sendToLeader(run);
     return;
   }
@@ -139,13 +140,8 @@ function execute(run: Run, { environment, sendToLeader }: ReadPorts): void {
   readLocally(units, ports, (outcomes) => outcomes).then(
     (outcomes) => (outcomes === undefined ? sendToLeader(run) : done(outcomes)),
     (error) =>
-      isRequestError(error) && error.code === 'NOT_READY' && readsOnLeader(requester)
+      isRequestError(error) && error.code === 'NOT_READY' && requester.service.isForwarding
         ? sendToLeader(run)
         : done(failed(units, error)),
   );
-}
-
-/** While the local replica is unavailable, reads are forwarded to another node. */
-function readsOnLeader({ service }: Requester): boolean {
-  return service.isForwarding;
 }

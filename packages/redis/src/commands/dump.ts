@@ -1,5 +1,5 @@
 /** DUMP and RESTORE, with which cluster clients rename a key across hash slots. */
-import { type CollectionKind, type CollectionMember, limits } from '@holdfast/protocol';
+import { bufferOf, type CollectionKind, type CollectionMember, limits } from '@holdfast/protocol';
 import type { Key } from '../execution/key.ts';
 import type { Keyspace } from '../execution/keyspace.ts';
 import { requestStall } from '../execution/stalls.ts';
@@ -23,7 +23,6 @@ const memberOf = (name: Uint8Array, value: Uint8Array = noValue, score = 0): Col
   value,
   score,
 });
-const bufferOf = ({ buffer, byteOffset, length }: Uint8Array): Buffer => Buffer.from(buffer, byteOffset, length);
 
 /** Converts a member from its form in a page to its form in a payload. */
 const fromPage: Readonly<Record<CollectionKind, (member: CollectionMember) => CollectionMember>> = {

@@ -3,7 +3,7 @@
  * releases may only append fields.
  */
 import { type Principal, Requester, type RequestService } from '@holdfast/frontend';
-import { decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
+import { bufferOf, decodeArray, encodeArray, Fields, type Packed } from '@holdfast/protocol';
 import { Call, type KeyCommand } from '../commands/call.ts';
 import { idsOfKeys } from '../commands/key-positions.ts';
 import type { Publication } from '../messages/channels.ts';
@@ -261,10 +261,6 @@ function readPrincipal(from: Fields): Principal {
 
 function open(bytes: Uint8Array, what: string, limits = packLimits): Fields {
   return new Fields(decodeArray(bytes, what, limits), what);
-}
-
-function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }
 
 function rows<T>(from: Fields, read: (row: Fields) => T): T[] {

@@ -9,7 +9,7 @@ import { decodeText } from '../values/text-value.ts';
 import { typeOf } from '../values/value.ts';
 import { isOwnFault, replyErrorOf, WRONG_TYPE } from './problems.ts';
 import { failed } from './run-dispatcher.ts';
-import { type Outcome, plainCall, type Run, type Unit } from './unit.ts';
+import { plainCall, type Run, type Unit } from './unit.ts';
 
 /** A run that has only GETs. */
 export interface Gets {
@@ -18,8 +18,6 @@ export interface Gets {
   /** Executes the run like any other, if the query reads none of its keys, as for a collection. */
   readonly execute: () => void;
 }
-
-const absent: Outcome = { reply: null };
 
 /** The keys of the commands. Undefined unless all are GETs that count as accesses. */
 export function plainGets(units: readonly Unit[]): string[] | undefined {
@@ -63,11 +61,7 @@ export function readGets(batch: readonly Gets[]): void {
 function deliver({ requester: { service, history }, done }: Run, values: Answers['redis-get']['values']): void {
   if (values.length === 1 && values[0]) history.readBytes = values[0].length;
   for (const data of values) service.meter.countLookup(data !== null);
-  done(values.map(outcomeOf));
-}
-
-function outcomeOf(data: Uint8Array | null): Outcome {
-  return data === null ? absent : { reply: replyOf(data) };
+  done(values.map((data) => ({ reply: data && replyOf(data) })));
 }
 
 /** @param data a view of memory that the node may reuse, so the reply must copy it */

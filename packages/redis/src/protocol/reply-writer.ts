@@ -1,5 +1,5 @@
 import { copyBytes } from '@holdfast/base';
-import { setText } from '@holdfast/protocol';
+import { bufferOf, setText } from '@holdfast/protocol';
 import { formatDouble } from './doubles.ts';
 import { BULK_CHUNK_BYTES, EncodedBulk } from './encoded-bulk.ts';
 import { REPLY_BYTES_MAX } from './limits.ts';
@@ -61,15 +61,13 @@ export class ReplyWriter {
   }
 
   write(reply: Reply, version: ProtocolVersion): void {
-    if (reply instanceof EncodedBulk) {
-      this.#extendRange(reply);
-      return;
-    }
-    if (reply instanceof EncodedReply && reply.bytes.length > KEPT_BYTES_MAX) {
-      const { buffer, byteOffset, length } = reply.bytes;
-      this.#extendRange({ chunk: Buffer.from(buffer, byteOffset, length), from: 0, to: length });
-      return;
-    }
+    if (reply instanceof EncodedBulk) this.#extendRange(reply);
+    else if (reply instanceof EncodedReply && reply.bytes.length > KEPT_BYTES_MAX)
+      this.#extendRange({ chunk: bufferOf(reply.bytes), from: 0, to: reply.bytes.length });
+    else this.#encode(reply, version);
+  }
+
+  #encode(reply: Reply, version: ProtocolVersion): void {
     this.#copyRange();
     if (reply instanceof Uint8Array) this.#bytes(reply);
     else if (Array.isArray(reply)) this.#list('*', reply.length, reply, version);

@@ -9,6 +9,7 @@
 import { Threshold } from '@holdfast/base';
 import {
   type BatchCommand,
+  bufferOf,
   databaseOf,
   decodeBatch,
   keyOf,
@@ -134,10 +135,6 @@ export class SkippedWrites {
     }
     return false;
   }
-}
-
-function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
-  return Buffer.from(buffer, byteOffset, length);
 }
 
 /** The commands of these log entries, and those that wait on this node to enter the log. */
