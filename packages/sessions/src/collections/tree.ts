@@ -75,8 +75,7 @@ export class Tree {
     return { leaf: page, at: low === 0 ? 0 : (candidates[low - 1] as number), count: count + low, isEqual };
   }
 
-  /** Yields the entries with ranks from `from` up to but excluding `to`, clamped to the tree's size. */
-  /** Yields the offsets of the entries with these ranks, one leaf at a time. */
+  /** Yields, by leaf, the offsets of the entries with ranks from `from` up to but excluding `to`, clamped to the tree's size. */
   *range(from: number, to: number, isReverse = false): Generator<{ leaf: Page; offsets: number[] }> {
     let [low, high] = [Math.max(0, from), Math.min(to, this.count)];
     while (low < high) {
