@@ -102,6 +102,18 @@ describe('a write whose client gives up', () => {
       });
     }
 
+    it(`at a failover does not fail another client's write to another key, ${route}`, async () => {
+      await start(2_000);
+      const server = route === 'directly' ? follower.machine : await proxyOf(follower);
+      const clients = Array.from({ length: 8 }, () => connectRedis(server));
+      await cluster.complete(Promise.all(clients.map((client) => client.send('PING'))));
+      leader.machine.incarnation?.pause();
+      const replies = clients.map((client, at) => client.send('INCR', `counter:${at}`));
+      await cluster.run(1_000);
+      for (const client of clients.slice(4)) client.end();
+      assert.deepEqual(await cluster.complete(Promise.all(replies.slice(0, 4))), [1, 1, 1, 1]);
+    });
+
     it(`because the server has disconnected it undoes no logout, ${route}`, async () => {
       await start(500);
       const server = route === 'directly' ? follower.machine : await proxyOf(follower);

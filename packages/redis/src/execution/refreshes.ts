@@ -27,12 +27,6 @@ export function refreshOf(given: readonly Unit[]): Refresh | undefined {
   return length === 3 ? timed(call, expiries.get(name), 2) : undefined;
 }
 
-/** For a proxy, which knows no policies. It sends the spellings that this omits as plain writes. */
-export function mayBeRefresh(given: readonly Unit[]): boolean {
-  const { command, args } = given[0]?.calls[0] ?? {};
-  return given.length === 1 && (command?.name === 'set' ? args?.length === 5 : expiries.has(command?.name ?? ''));
-}
-
 function timed(call: Call, unit: TimeUnit | undefined, timeAt: number, valueAt?: number): Refresh | undefined {
   const time = Number(integerIn(call.bytes(timeAt)) ?? 0);
   if (unit === undefined || time <= 0) return undefined;
