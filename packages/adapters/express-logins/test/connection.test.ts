@@ -29,6 +29,17 @@ async function startServer(isIgnored: (text: string, position: number) => boolea
   return { server, sockets, send, [Symbol.dispose]: close };
 }
 
+/** Ends an outage by starting a server on the port. Returns all that it has received when a new command succeeds. */
+async function sentAfterOutage(send: ReturnType<typeof sendThrough>, port: number): Promise<string> {
+  let received = '';
+  using _ = await startServer((text) => {
+    received += text;
+    return false;
+  }, port);
+  await until('the client reconnects', () => send('EXISTS', 'key').catch(() => undefined));
+  return received;
+}
+
 describe("the package's own connection", () => {
   afterEach(() => mock.timers.reset());
 
@@ -96,17 +107,9 @@ describe("an application's client", () => {
       mock.timers.tick(10_000);
       mock.timers.reset();
       await failure;
-      let received = '';
-      using _ = await startServer((text) => {
-        received += text;
-        return false;
-      }, port);
-      await until('the client reconnects', () => send('EXISTS', 'key').catch(() => undefined));
-      assert.doesNotMatch(received, /DELUSER/);
+      assert.doesNotMatch(await sentAfterOutage(send, port), /DELUSER/);
     });
-  }
 
-  for (const [name, open] of Object.entries(clients)) {
     it(`of ${name} does not repeat a command that was in flight when the outage began`, async () => {
       const port = await freePort();
       const first = await startServer((text) => text.includes('DELUSER'), port);
@@ -120,13 +123,7 @@ describe("an application's client", () => {
       mock.timers.reset();
       await failure;
       first[Symbol.dispose]();
-      let received = '';
-      using _ = await startServer((text) => {
-        received += text;
-        return false;
-      }, port);
-      await until('the client reconnects', () => send('EXISTS', 'key').catch(() => undefined));
-      assert.doesNotMatch(received, /DELUSER/);
+      assert.doesNotMatch(await sentAfterOutage(send, port), /DELUSER/);
     });
   }
 
