@@ -43,7 +43,7 @@ export const staticChecks: Readonly<Record<string, Toolchain>> = {
     packages: [
       ...['typescript@7.1.2', '@types/node@20', '@types/express@5', '@types/express-session@1', '@types/koa@3'],
       ...['fastify@5', '@fastify/cookie@11', '@fastify/session@11', 'koa-session@7', 'hono@4', '@hono/session@0.2'],
-      ...['react-router@7', 'keyv@5', 'unstorage@1', 'better-auth@1.7.30'],
+      ...['react-router@7', 'keyv@5', 'unstorage@1', 'better-auth@1.7.32'],
     ],
     async check(project) {
       await project.write({ 'declarations.ts': declarations, 'options.ts': options });

@@ -1,12 +1,10 @@
 /** yamux, with two changes that rely on its internals. */
 import { type YamuxMuxerInit, yamux } from '@libp2p/yamux';
 
-/** Internals of a yamux stream: its receive window, and how much of it the peer may still use. */
+/** Internals of a yamux stream's receive window. */
 interface StreamInternals {
   recvWindow: number;
   readonly maxStreamWindowSize: number;
-  readonly recvWindowCapacity: number;
-  sendWindowUpdate(): void;
   /** Raises the receive window to its maximum. This module adds the method. */
   widenWindow?(): void;
 }
@@ -26,7 +24,7 @@ export function muxerFactory(options: YamuxMuxerInit): MuxerFactory {
       const muxer = factory.createStreamMuxer(connection);
       const internals = muxer as unknown as MuxerInternals;
       const [newStream, send] = [internals._newStream.bind(muxer), internals.send.bind(muxer)];
-      internals._newStream = (...args) => withLazyWindow(newStream(...args));
+      internals._newStream = (...args) => withWidenWindow(newStream(...args));
       // Drop a frame that the connection can no longer take, instead of throwing `StreamStateError`. yamux opens a stream
       // in a microtask, where no caller could catch that, and `Connection.abort` and `Stream.resume` write frames too.
       // Every stream still learns of the lost connection from the connection's `close` event.
@@ -42,18 +40,11 @@ export function muxerFactory(options: YamuxMuxerInit): MuxerFactory {
   };
 }
 
-/** Sends a window update only when half the window is used. One for every data frame would cost a packet per request. */
-function withLazyWindow(stream: StreamInternals): StreamInternals {
-  const update = stream.sendWindowUpdate.bind(stream);
-  let announced = false;
-  stream.sendWindowUpdate = () => {
-    // Always send the first window update, because it also opens or accepts the stream.
-    if (announced && stream.recvWindowCapacity > stream.recvWindow / 2) return;
-    announced = true;
-    update();
-  };
-  // yamux grows a window only if it is used up within a few round trips, as timed on an idle connection. A busy node
-  // never reads that fast, so this method lets callers grow the window.
+/**
+ * yamux grows a window only if it is used up within a few round trips, as timed on an idle connection. A busy node
+ * never reads that fast, so callers must be able to grow it.
+ */
+function withWidenWindow(stream: StreamInternals): StreamInternals {
   stream.widenWindow = () => {
     stream.recvWindow = stream.maxStreamWindowSize;
   };
