@@ -3,8 +3,8 @@
 import { Worker } from 'node:worker_threads';
 import type { SecretsReload } from '@holdfast/node';
 import { type BackupStatus, type Failure, RequestError } from '@holdfast/protocol';
-import { tuneGarbageCollector, YOUNG_GENERATION_MB } from './garbage-collector.ts';
 import type { NodeSettings, StartedNode } from './io.ts';
+import { tuneV8, YOUNG_GENERATION_MB } from './v8-tuning.ts';
 
 /** The settings that can be cloned to the worker. Functions and signals cannot, so messages replace them. */
 export type ThreadSettings = Omit<NodeSettings, 'log' | 'signal' | 'watchRootSecrets'>;
@@ -30,7 +30,7 @@ export interface ThreadError {
 
 /** @throws {RequestError} if the node refuses to start */
 export function startNodeThread({ log, signal, watchRootSecrets, ...settings }: NodeSettings): Promise<StartedNode> {
-  tuneGarbageCollector();
+  tuneV8();
   const worker = new Worker(new URL('./node-thread-main.js', import.meta.url), {
     workerData: settings satisfies ThreadSettings,
     resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },

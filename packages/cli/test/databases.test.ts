@@ -108,7 +108,7 @@ describe('session commands in Redis databases', () => {
       ] as const)
         await each.mset(Array.from({ length: count }, (_, at) => [`k${at}`, 1]).flat());
       const pages: { db: number; key: string }[][] = [];
-      for (let cursor = ''; pages.length === 0 || cursor !== ''; ) {
+      for (let cursor = ''; pages.length === 0 || cursor !== '';) {
         const page = await json(`list --db ${db} --limit 5${cursor}`);
         pages.push(page.items);
         cursor = page.cursor === null ? '' : ` --cursor ${page.cursor}`;

@@ -7,7 +7,6 @@ import type { ProxyConfig } from '@holdfast/proxy';
 import { type Command, Option } from 'commander';
 import { DEFAULT_PORT, newCommand } from '../command.ts';
 import { exitAfter } from '../exit-codes.ts';
-import { limitYoungGeneration, tuneGarbageCollector } from '../garbage-collector.ts';
 import type { Io, LogLevel, StopReason } from '../io.ts';
 import { nodeLogger } from '../node-log.ts';
 import { withVariables } from '../option-variables.ts';
@@ -25,6 +24,7 @@ import { clientCaOption, idleTimeoutOption, plaintextOption } from '../redis-lis
 import { type SettingsFile, watchSettingsFile } from '../settings-file.ts';
 import { readSecrets } from '../token-file.ts';
 import { isProxyInImage } from '../unknown-variables.ts';
+import { limitYoungGeneration, tuneV8 } from '../v8-tuning.ts';
 
 const DEFAULT_NODE = `127.0.0.1:${DEFAULT_PORT}`;
 const DEFAULT_REDIS = '127.0.0.1:6379';
@@ -140,7 +140,7 @@ async function runProxy(
   const localToken = localTokenFile === undefined ? undefined : await followLocalToken(localTokenFile, log);
   const fileProblems = settingsFile && watchSettingsFile(settingsFile);
   const { startProxy } = await import('@holdfast/proxy');
-  tuneGarbageCollector();
+  tuneV8();
   limitYoungGeneration();
   const proxy = await startProxy({
     nodes,

@@ -16,12 +16,12 @@ import { ProgressBar } from '../backup/progress-bar.ts';
 import { type ClusterOptions, clusterCommand, warningsOf, withClient } from '../command.ts';
 import { ExitWith, exitCodes } from '../exit-codes.ts';
 import { printable } from '../format.ts';
-import { tuneGarbageCollector } from '../garbage-collector.ts';
 import type { Io } from '../io.ts';
 import { endJsonWarnings, writeJsonWarning } from '../json-stderr.ts';
 import { askAboutLogins, endLoginsOption, printSessionLikeKeys } from '../login-choice.ts';
 import { type Output, text } from '../output.ts';
 import { integerOption, pathOption, timeOption, usageError } from '../parse.ts';
+import { tuneV8 } from '../v8-tuning.ts';
 
 interface RestoreOptions extends ClusterOptions, KeyOptions, PointOptions {
   readonly replace?: true;
@@ -69,7 +69,7 @@ export function restoreCommand(io: Io): Command {
 async function restore(io: Io, directory: string, options: RestoreOptions): Promise<void> {
   if (options.replace && options.merge)
     throw usageError('--replace and --merge are mutually exclusive', 'specify only one of them');
-  tuneGarbageCollector();
+  tuneV8();
   const isShown = options.json !== true;
   const warn = warningsOf(io, options);
   if (isShown) {

@@ -5,9 +5,9 @@ describe("the young generation of a proxy's process", () => {
   it('grows to semi-spaces of 8 MiB and no further, with flags that this Node.js knows', async () => {
     const script = `
       import { getHeapSpaceStatistics } from 'node:v8';
-      import * as collector from '${new URL('../dist/garbage-collector.js', import.meta.url)}';
-      collector.tuneGarbageCollector();
-      collector.limitYoungGeneration();
+      import * as tuning from '${new URL('../dist/v8-tuning.js', import.meta.url)}';
+      tuning.tuneV8();
+      tuning.limitYoungGeneration();
       const survivors = [];
       let largestBytes = 0;
       for (let turn = 0; turn < 2000; turn += 1) {

@@ -20,7 +20,7 @@ const v8Flags = [
 ];
 
 /** Sets up V8 for a node, a proxy or a restore. The flags apply to the whole process. */
-export function tuneGarbageCollector(): void {
+export function tuneV8(): void {
   setFlagsFromString(v8Flags.join(' '));
 }
 
