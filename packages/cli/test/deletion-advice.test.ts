@@ -176,6 +176,26 @@ describe('what an operator is told about deletions', () => {
     await until('the access is listed', async () => (await users()) === '2\n');
   });
 
+  it("counts a user once whose logins have Spring's second record", async () => {
+    const names = [
+      ['shop:', 'ann', 'shop:com.example.User:', '42'],
+      ['shop:', 'BOB', 'shop:', 'bob'],
+      ['shop:', 'Bob', 'shop:', 'bob'],
+    ] as const;
+    // The order of the keys in a list varies with their digits.
+    for (let login = 0; login < 10; login += 1) {
+      for (const [prefix, name, secondPrefix, secondName] of names) {
+        const digits = [...randomBytes(16).toString('hex').slice(1)];
+        await fifth.call('SESSION.CREATE', `${prefix}login:d${digits.join('')}`, name, '{}', 'PX', 600_000);
+        const secondKey = `${secondPrefix}login:d${digits.reverse().join('')}`;
+        await fifth.call('SESSION.CREATE', secondKey, secondName, '{}', 'PX', 600_000);
+      }
+    }
+    assert.equal((await succeed('count --distinct-users')).stdout, '2\n');
+    await logIn('42');
+    assert.equal((await succeed('count --distinct-users')).stdout, '3\n');
+  });
+
   describe('a time', () => {
     beforeEach(() => first.set('shop:a', 1));
 

@@ -15,6 +15,7 @@ import {
   locate,
   loginKeyOf,
   loginStateOf,
+  UserTally,
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { clusterCommand, warnAfterResult, withClient } from '../command.ts';
@@ -151,12 +152,12 @@ export function countCommand(io: Io): Command {
 }
 
 async function countUsers(selection: Selection): Promise<Record<'count' | 'users' | 'withoutUser', number>> {
-  const users = new Set<string>();
+  const users = new UserTally();
   let [count, withoutUser] = [0, 0];
   for await (const { id, metadata } of selection.items()) {
     count += 1;
     if (metadata.user === null) withoutUser += 1;
-    else if (!isUnusedTransition(id, metadata.createdAt, metadata.lastAccessedAt)) users.add(metadata.user);
+    else if (!isUnusedTransition(id, metadata.createdAt, metadata.lastAccessedAt)) users.add(id, metadata.user);
   }
-  return { count, users: users.size, withoutUser };
+  return { count, users: users.sessionsByUser.size, withoutUser };
 }

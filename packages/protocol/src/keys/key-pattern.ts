@@ -35,7 +35,7 @@ export class KeyPattern {
     checkText(pattern, 'the pattern', PATTERN_BYTES_MAX);
     if (/\p{Cc}/u.test(pattern)) throw invalid('the pattern contains a control character', 'match it with ?');
     const bytes = Buffer.from(pattern);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (bytes[at] === globSigns.STAR) {
         if (this.#tail?.length) throw invalid(`the pattern ${excerpt(pattern)} has more than one *`, ONE_STAR);
         this.#tail = [];

@@ -3,7 +3,7 @@
  *
  * The dashboard's script includes this file, so it imports only files that import nothing.
  */
-import { loginKeyOf } from './login-records.ts';
+import { DEVICE_ID_LENGTH, loginKeyOf } from './login-records.ts';
 
 const SESSION_ID_LENGTH_MAX = 256;
 /** The word "session", or the prefix of Symfony, Rack or Laravel's cache, whose rate limiters have no capitals. */
@@ -23,4 +23,36 @@ export function sessionsPrefixOf(id: string): string | undefined {
 /** The transition creates a record for every account, which shows a login only once it has been used. */
 export function isUnusedTransition(id: string, createdAt: number, lastAccessedAt: number): boolean {
   return lastAccessedAt <= createdAt && loginKeyOf(id)?.kind === 'transition';
+}
+
+/**
+ * Counts each user's sessions. Spring's starter can keep a second record of a login, under the principal's ID or an LDAP
+ * name in another case, and with the digits of its key reversed. Such a pair counts once, for the user's usual name.
+ */
+export class UserTally {
+  readonly sessionsByUser = new Map<string, number>();
+  /** Login records by the digits that their partner would have. */
+  readonly #unpaired = new Map<string, { readonly user: string; readonly keyLength: number }>();
+
+  add(id: string, user: string): void {
+    this.#count(user, 1);
+    if (loginKeyOf(id) === undefined) return;
+    const digits = id.slice(1 - DEVICE_ID_LENGTH);
+    const partner = this.#unpaired.get(digits);
+    if (partner === undefined) {
+      const reversed = [...digits].reverse().join('');
+      if (reversed !== digits) this.#unpaired.set(reversed, { user, keyLength: id.length });
+      return;
+    }
+    this.#unpaired.delete(digits);
+    // The key of an ID's record also names the principal's class.
+    const isSecond = id.length === partner.keyLength ? user !== user.toLowerCase() : id.length > partner.keyLength;
+    this.#count(isSecond ? user : partner.user, -1);
+  }
+
+  #count(user: string, change: number): void {
+    const sessions = (this.sessionsByUser.get(user) ?? 0) + change;
+    if (sessions === 0) this.sessionsByUser.delete(user);
+    else this.sessionsByUser.set(user, sessions);
+  }
 }

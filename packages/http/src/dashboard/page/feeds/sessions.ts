@@ -68,7 +68,7 @@ export async function deleteSessions(filters: Filters, reason: string): Promise<
 /** A user's first thousand sessions whose whole IDs begin with `prefix`. This does not count as an access. */
 export async function listAtPrefix(user: string, prefix: string, withData = false): Promise<readonly ListedSession[]> {
   const items: ListedSession[] = [];
-  for (let cursor: string | null = ''; cursor !== null && items.length < 1_000; ) {
+  for (let cursor: string | null = ''; cursor !== null && items.length < 1_000;) {
     const query: Filters = { user, prefix, limit: '1000', withData: `${withData}`, ...(cursor && { cursor }) };
     const page: SessionPage = await call<SessionPage>('v1/sessions', query);
     items.push(...page.items);

@@ -1,4 +1,4 @@
-import { isUnusedTransition } from '@holdfast/protocol/login-signs';
+import { isUnusedTransition, UserTally } from '@holdfast/protocol/login-signs';
 import type { SessionItem, SessionPage } from '../feeds/sessions.ts';
 import { count, many, relative } from '../markup/format.ts';
 import { visible } from '../markup/text.ts';
@@ -9,38 +9,36 @@ import { panel } from './panel.ts';
 
 const SHOWN_MAX = 8;
 
-interface Activity {
-  sessions: number;
-  lastUsedMs: number;
-}
-
 /** The users of the sessions that have been read so far. */
 export class ActiveUsers {
-  readonly #byName = new Map<string, Activity>();
+  readonly #tally = new UserTally();
+  readonly #lastUsedMs = new Map<string, number>();
   #examined = 0;
   #latest: string | undefined;
-  #recent: readonly (readonly [string, Activity])[] = [];
+  #recent: readonly string[] = [];
 
   /** @param page the sessions that were used in the last five minutes */
   setLatest({ items, cursor }: SessionPage): void {
-    const { size } = new Set(items.flatMap((item) => loggedInUserOf(item) ?? []));
+    const latest = new ActiveUsers();
+    latest.add(items);
+    const { size } = latest.#tally.sessionsByUser;
     this.#latest = `${cursor === null ? '' : 'At least '}${count(size)} active in the last five minutes`;
   }
 
   add(items: readonly SessionItem[]): void {
-    const candidates = new Map(this.#recent);
+    const candidates = new Set(this.#recent);
+    const lastUsedMs = (user: string): number => this.#lastUsedMs.get(user) ?? 0;
     for (const item of items) {
-      const [user, { lastAccessedAt }] = [loggedInUserOf(item), item.metadata];
+      const user = loggedInUserOf(item);
       if (user === null) continue;
-      const activity = this.#byName.get(user) ?? { sessions: 0, lastUsedMs: 0 };
-      activity.sessions += 1;
-      activity.lastUsedMs = Math.max(activity.lastUsedMs, Date.parse(lastAccessedAt));
-      this.#byName.set(user, activity);
-      candidates.set(user, activity);
+      this.#tally.add(item.id, user);
+      this.#lastUsedMs.set(user, Math.max(lastUsedMs(user), Date.parse(item.metadata.lastAccessedAt)));
+      candidates.add(user);
     }
     this.#examined += items.length;
     this.#recent = [...candidates]
-      .sort(([, left], [, right]) => right.lastUsedMs - left.lastUsedMs)
+      .filter((user) => this.#tally.sessionsByUser.has(user))
+      .sort((left, right) => lastUsedMs(right) - lastUsedMs(left))
       .slice(0, SHOWN_MAX);
   }
 
@@ -49,9 +47,11 @@ export class ActiveUsers {
    * @param countAll a button that reads the remaining sessions; false if none remain
    */
   draw(within: Conditions, nowMs: number, countAll: Child): Child {
-    const { size } = this.#byName;
+    const { sessionsByUser } = this.#tally;
+    const { size } = sessionsByUser;
     const among = countAll === false ? 'logged in' : `in the first ${many(this.#examined, 'session')}`;
-    const cards = this.#recent.map(([user, { sessions, lastUsedMs }]) => {
+    const cards = this.#recent.map((user) => {
+      const [sessions, lastUsedMs] = [sessionsByUser.get(user) ?? 0, this.#lastUsedMs.get(user) ?? 0];
       const facts = vnode('span', { class: 'below' }, `${many(sessions, 'session')} · ${relative(lastUsedMs, nowMs)}`);
       const text = vnode('span', {}, vnode('b', {}, visible(user)), facts);
       return vnode('li', { key: user }, link(searchTarget('sessions', { user, ...within }), {}, avatar(user), text));
