@@ -315,19 +315,19 @@ class ServerErrorsTest < ActiveSupport::TestCase
     assert_equal 'This login has ended.', message_for(Redis::CommandError.new('NOLOGIN the login has ended'))
   end
 
-  def words_of_login(scope_part, tenant = nil)
+  def words_of_login(*scope_parts, tenant: nil)
     sent = []
     client = Object.new.tap { |one| one.define_singleton_method(:call) { |*words| sent.concat(words) } }
     server = Holdfast::Logins::Server.new(-> { client })
-    records = Holdfast::Logins::Records.new(server, 'a:', scope_part, lifetime: 100.years)
+    alike = scope_parts.map { |part| Holdfast::Logins::Records.new(server, 'a:', part, lifetime: 100.years) { alike } }
     user = Holdfast::Logins::UserId.new('1', tenant)
-    records.start(user, 100.years, Holdfast::Logins::Client.new, limit: 1, machine: false)
+    alike.first.start(user, 100.years, Holdfast::Logins::Client.new, limit: 1, machine: false)
     sent
   end
 
-  test "a login in a further scope first writes the application's marker, unless a tenant's mark joins the scopes" do
-    assert_match(/\ASETNX a:transition \d{4}-\S+Z SESSION.CREATE a:admin-login:d/, words_of_login('admin-').join(' '))
-    assert_equal ['SESSION.CREATE'] * 2, [words_of_login('').first, words_of_login('admin-', 'acme').first]
+  test 'a record names the scopes with its kind of user, if there are several' do
+    assert_equal '{"agent":"","address":""}', words_of_login('admin-')[3]
+    assert_equal %w[a:@acme:api- a:@acme:], JSON.parse(words_of_login('api-', '', tenant: 'acme')[3])['guards']
   end
 
   test 'the times of a session of 100 years are integers' do

@@ -65,8 +65,9 @@ final class TransitionCommand extends Command
     {
         $tenant = $this->option('tenant') ?? ($records->hasUserFunction() ? Tenants::current() : null);
         $ids = $this->option('ids') === null ? $this->ofTable($records, $users, $tenant) : $this->ofFile($users);
+        $alike = app(Guards::class)->guard($this->option('guard') ?? auth()->getDefaultDriver())->recordsAlike();
 
-        return $records->beginTransition($ids, $this->option('days'), $tenant, $users->currentPlace());
+        return $records->beginTransition($ids, $this->option('days'), $tenant, $users->currentPlace(), $alike);
     }
 
     /** @return list<string> the IDs that the records carry */

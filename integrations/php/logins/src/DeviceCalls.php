@@ -152,8 +152,11 @@ trait DeviceCalls
         }
     }
 
-    /** @return list<Records> */
-    private function recordsAlike(): array
+    /**
+     * @internal
+     * @return list<Records> those of all guards with this guard's users
+     */
+    public function recordsAlike(): array
     {
         return array_map(fn (SessionLogins $guard) => $guard->records, $this->alike());
     }

@@ -74,11 +74,13 @@ final class Records
         bool $isMachine = false,
         ?Closure $account = null,
         array $callers = [],
+        array $guards = [],
     ): ?Login {
         $login = $login->withNewSecret();
         $address = $this->keepsAddresses ? $address : null;
         $details = ['agent' => self::cleaned($agent), 'address' => self::cleaned($address)];
-        $words = [$this->key($login), $login->user, json_encode($details), 'PX', $ttl * self::TTL_FACTOR];
+        $value = self::value($details, $guards, $login->place);
+        $words = [$this->key($login), $login->user, $value, 'PX', $ttl * self::TTL_FACTOR];
         if ($this->lifetime !== null) {
             array_push($words, 'LIFETIME', $this->lifetime * 1000);
         }
@@ -88,10 +90,6 @@ final class Records
         }
         $state = $login->isImpersonation ? [] : [$isMachine ? 'MACHINE' : 'PENDING'];
         array_push($words, 'AGENT', $details['agent'], ...$this->addressWords($login, $address), ...$state);
-        // The application's marker tells `holdfast delete --user` that its guards belong together, as a place would.
-        if ($this->guard !== '' && $login->place === '') {
-            $this->send('SETNX', "{$this->prefix}transition", date(DATE_ATOM));
-        }
 
         return $this->sendAs($callers, 'SESSION.CREATE', ...$words) === null ? null : $login;
     }
@@ -224,8 +222,13 @@ final class Records
      * @param ?string $tenant the tenant of these users, if a function names them. The transition runs once for each.
      * @param string $place where these users are stored, if no function names them. It also runs once for each.
      */
-    public function beginTransition(iterable $users, mixed $days, ?string $tenant = null, string $place = ''): int
-    {
+    public function beginTransition(
+        iterable $users,
+        mixed $days,
+        ?string $tenant = null,
+        string $place = '',
+        array $guards = [],
+    ): int {
         $ms = (string) (self::positive('the number of days', $days) * 86_400_000);
         if ($tenant === '') {
             throw new LoginsException("the tenant's name is empty. Name the tenant whose users these are.");
@@ -234,7 +237,7 @@ final class Records
             throw new LoginsException("a tenant's transition needs the setting `user`, which tells users apart.");
         }
         $this->requireFirstTransition($tenant, $place);
-        $rest = ['{"agent":"","address":""}', 'PX', $ms, 'LIFETIME', $ms];
+        $rest = [self::value(['agent' => '', 'address' => ''], $guards, $place), 'PX', $ms, 'LIFETIME', $ms];
         [$count, $batch] = [0, []];
         foreach ($users as $id) {
             $login = new Login(Login::userOf($id), place: $place);
@@ -319,6 +322,14 @@ final class Records
     private static function prefixWords(User $user, array $guards): array
     {
         return array_merge(...array_map(fn (self $records) => ['PREFIX', $records->keys($user->place)], $guards));
+    }
+
+    /** The field `guards` tells `holdfast delete --user` in which guards the user's ID is the same person. */
+    private static function value(array $details, array $guards, string $place): string
+    {
+        $prefixes = array_map(fn (self $records) => $records->prefixOf($place), $guards);
+
+        return json_encode(count($prefixes) > 1 ? [...$details, 'guards' => $prefixes] : $details);
     }
 
     private static function cleaned(?string $header): string

@@ -20,7 +20,7 @@ final class RedisConnection implements Connection
     /** In seconds. It outlasts the proxy's timeout. */
     public const TIMEOUT = 10;
     /** The commands with which a request or a job can begin. A second run can at worst count fewer deletions. */
-    private const REPEATABLE = ['SESSION.CHECK', 'SESSION.CREATE', 'SESSION.DEVICES', 'SESSION.DELUSER', 'SETNX'];
+    private const REPEATABLE = ['SESSION.CHECK', 'SESSION.CREATE', 'SESSION.DEVICES', 'SESSION.DELUSER'];
 
     private ?object $client = null;
 

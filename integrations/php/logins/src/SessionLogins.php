@@ -271,7 +271,8 @@ abstract class SessionLogins
     {
         [$agent, $address] = [$this->request()->headers->get('User-Agent'), $this->address()];
         $this->createdFor = $login->isImpersonation ? $this->createdFor : $ttl;
-        $create = fn () => $this->records->create($login, $ttl, $agent, $address, $this->isMachine, $account, $callers);
+        $create = fn () => $this->records
+            ->create($login, $ttl, $agent, $address, $this->isMachine, $account, $callers, $this->recordsAlike());
         $created = $this->guarded($create);
         if ($created === null) {
             $this->refuseRunning($this->held(), end($callers)[1]);

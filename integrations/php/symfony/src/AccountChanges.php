@@ -128,6 +128,7 @@ trait AccountChanges
                 $this->address(),
                 account: fn () => $this->account,
                 callers: [[$this->records, $old]],
+                guards: $this->recordsAlike(),
             );
             if ($new !== null) {
                 $this->chain = [...array_slice($this->chain, 0, -1), $new];

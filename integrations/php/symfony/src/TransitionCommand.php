@@ -44,7 +44,9 @@ final class TransitionCommand extends Command
         $find = fn (string $identifier) => $this->idOf($context, $identifier);
         $columns = array_values(array_unique([...$this->providers->propertiesOf($context), ...self::COLUMNS]));
         $ids = UserFile::read($input->getArgument('file'), $columns, $find);
-        $count = $records->beginTransition(array_unique($ids), $input->getOption('days'), $input->getOption('tenant'));
+        [$days, $tenant] = [$input->getOption('days'), $input->getOption('tenant')];
+        $alike = $this->logins->all()[$context]->recordsAlike();
+        $count = $records->beginTransition(array_unique($ids), $days, $tenant, guards: $alike);
         $output->writeln("Accounts whose logins stay valid: $count");
 
         return self::SUCCESS;

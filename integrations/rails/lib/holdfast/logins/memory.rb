@@ -74,7 +74,6 @@ module Holdfast
 
       def set?(key) = @markers.include?(key)
       def set(key) = @markers.add(key)
-      def mark_in_use(_key) = nil
 
       private
 

@@ -17,7 +17,9 @@ module Holdfast
       TRANSITION_BATCH = 500
 
       # A key has the application's `prefix`, any tenant, and then `scope_part`.
-      def initialize(store, prefix, scope_part, lifetime:)
+      # The block returns the records of all scopes with this kind of user.
+      def initialize(store, prefix, scope_part, lifetime:, &alike)
+        @alike = alike
         @store = store
         @prefix = prefix
         @scope_part = scope_part
@@ -118,7 +120,7 @@ module Holdfast
         ms = (lifetime.to_f * 1000).ceil
         users.each_slice(TRANSITION_BATCH).sum do |batch|
           records = batch.map do |user|
-            NewRecord.new(key: transition_key(user), user: user.id, value: value('', ''), ttl_ms: ms, lifetime_ms: ms)
+            NewRecord.new(key: transition_key(user), user: user.id, value: value(user), ttl_ms: ms, lifetime_ms: ms)
           end
           @store.create(records)
           records.size
@@ -131,17 +133,22 @@ module Holdfast
       protected
 
       def prefix_of(user) = "#{start_of_keys(user.tenant)}login:"
+      def start_of_keys(tenant) = "#{@prefix}#{"@#{tenant}:" if tenant}#{@scope_part}"
 
       private
 
-      def start_of_keys(tenant) = "#{@prefix}#{"@#{tenant}:" if tenant}#{@scope_part}"
       def marker(tenant: nil, name: nil) = ["#{start_of_keys(tenant)}transition", *name].join(':')
       def prefixes(user, alike) = alike.map { |records| records.prefix_of(user) }
       def key(user, letter, source) = "#{prefix_of(user)}#{letter}#{Digest::SHA256.hexdigest(source)[0, 31]}"
       def transition_key(user) = key(user, 't', user.id)
       def new_secret = SecureRandom.urlsafe_base64(24)
       def ttl_ms(idle) = (idle.to_f * 1000 * TTL_MARGIN).ceil
-      def value(agent, address) = JSON.generate({ agent:, address: })
+
+      # `guards` tells `holdfast delete --user` in which scopes the user's ID is the same person.
+      def value(user, agent = '', address = '')
+        guards = (@scopes_alike ||= @alike&.call || []).map { |records| records.start_of_keys(user.tenant) }
+        JSON.generate({ agent:, address:, guards: (guards if guards.many?) }.compact)
+      end
 
       def extended(login, user, idle, required = nil)
         Login.new([*login.claims, Claim.new(user, new_secret, ttl_ms(idle), 0, required)], is_new: login.new?)
@@ -152,10 +159,9 @@ module Holdfast
         agent = clean(client.agent)
         address = clean(client.address)
         options[:callers] = yield(login) - callers(login).last(1) if block_given?
-        # The application's marker tells `holdfast delete --user` that its scopes belong together, as a tenant would.
-        @store.mark_in_use("#{@prefix}transition") unless @scope_part.empty? || login.user.tenant
-        @store.create([NewRecord.new(key: keys(login).last, user: login.user.id, value: value(agent, address), agent:,
-                                     address:, ttl_ms: login.claims.last.ttl_ms, lifetime_ms: @lifetime_ms,
+        @store.create([NewRecord.new(key: keys(login).last, user: login.user.id, agent:, address:,
+                                     value: value(login.user, agent, address),
+                                     ttl_ms: login.claims.last.ttl_ms, lifetime_ms: @lifetime_ms,
                                      limit_prefix: "#{prefix_of(login.user)}d", **options)])
         login
       end

@@ -43,7 +43,6 @@ module Holdfast
       def delete(key, reason) = call('SESSION.END', key, *option('REASON', reason)) == 1
       def set?(key) = call('EXISTS', key) == 1
       def set(key) = call('SET', key, now)
-      def mark_in_use(key) = call('SETNX', key, now)
       def delete_user(user, prefix, reason) = call('SESSION.DELUSER', user, 'PREFIX', prefix, *option('REASON', reason))
       def devices(user, prefixes, callers) = call('SESSION.DEVICES', user, *scope(prefixes, callers))
 

@@ -58,7 +58,9 @@ module Holdfast
 
       # No scope's prefix is the start of another's keys, whatever its name.
       def records(name)
-        Records.new(@store, @config.prefix, name == :user ? '' : "#{name}-", lifetime: @config.lifetime)
+        Records.new(@store, @config.prefix, name == :user ? '' : "#{name}-", lifetime: @config.lifetime) do
+          scopes_like(scope(name)).map(&:records)
+        end
       end
 
       def validate_tenants

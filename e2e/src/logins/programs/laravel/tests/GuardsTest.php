@@ -63,6 +63,22 @@ class GuardsTest extends ShopTestCase
         $this->assertSame(['device', 'device'], array_column(Logins::guard('web')->devicesOf(1), 'kind'));
     }
 
+    public function testRecordsNameOnlyTheGuardsWithTheirUsers(): void
+    {
+        $this->requireServer();
+        config(['auth.guards.staff' => ['driver' => 'session', 'provider' => 'admins']]);
+        $this->artisan('holdfast:transition --guard=staff')->assertSuccessful();
+        $this->logIn('laptop');
+        $this->visit('desk', '/login/root?password=secret&guard=admin')->assertOk();
+        [$prefix, $redis] = [config('holdfast.prefix'), new Redis()];
+        $redis->connect('127.0.0.1', parse_url(env('HOLDFAST_TEST_URL'), PHP_URL_PORT));
+        $rows = $redis->rawCommand('SESSION.LIST', '1', 'PREFIX', $prefix, 'WITHVALUES');
+        $this->assertSame(
+            [["{$prefix}staff:", "{$prefix}admin:"], null, ["{$prefix}admin:", "{$prefix}staff:"]],
+            array_map(fn (array $row) => json_decode($row[3])->guards ?? null, $rows),
+        );
+    }
+
     public function testImpersonationFollowsItsAdministratorsNewSecretAndLogout(): void
     {
         $this->visit('desk', '/login/root?password=secret&guard=admin');
