@@ -101,6 +101,16 @@ describe('the history of ended sessions', () => {
     );
   });
 
+  it('omits the expiry of a transition record that no login has used', async () => {
+    const node = await open();
+    const [unused = '', used = '', revoked = ''] = ['a', 'b', 'c'].map((digit) => `shop:login:t${digit.repeat(31)}`);
+    const record = (id: string, name: string) => login(id, { ttlMs: 20, lifetimeMs: 20, tags: [`device:${name}`] });
+    node.applyAll(10, [record(unused, 'unused'), record(used, 'used'), record(revoked, 'revoked')]);
+    node.applyAll(15, [{ type: 'touch', id: used, ttlMs: null }, remove(revoked)]);
+    node.done(99, { type: 'expire', ids: [unused, used] });
+    assert.deepEqual(await endings(node.machine), ['revoked deleted', 'used lifetime']);
+  });
+
   it('keeps its endings through a restore, which it shows to every user', async () => {
     const node = await open();
     node.done(10, store('kept'));

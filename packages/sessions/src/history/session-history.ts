@@ -4,6 +4,7 @@ import {
   deviceIn,
   type EndCause,
   isBefore,
+  isUnusedTransition,
   type SessionMetadata,
   sinceVersion,
 } from '@holdfast/protocol';
@@ -144,7 +145,11 @@ export class SessionHistory {
 
   /** Records that the running command has removed an expired session, which ended at its expiry time. */
   expired(id: string, metadata: SessionMetadata): void {
-    if (metadata.expiresAt !== null) this.#record(id, metadata, metadata.expiresAt, causeOfExpiry(metadata), undefined);
+    const { user, createdAt, lastAccessedAt, expiresAt } = metadata;
+    if (user === null || expiresAt === null) return;
+    // An unused transition record was nobody's login. It keeps its position, by which members match their endings.
+    if (isUnusedTransition(id, createdAt, lastAccessedAt)) this.#next(this.#state.revision + 1);
+    else this.#record(id, metadata, expiresAt, causeOfExpiry(metadata), undefined);
   }
 
   #record(id: string, metadata: SessionMetadata, endedAt: number, cause: EndCause, actor: Actor | undefined): void {
