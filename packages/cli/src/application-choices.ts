@@ -1,5 +1,6 @@
 /** Refuses a deletion by user that would log different people out, and offers a command for each of them. */
-import { type Application, recordsPrefixOf } from '@holdfast/protocol';
+import type { Selection } from '@holdfast/client/internal';
+import { type Application, locate, loginKeyOf, prefixOfSession, recordsPrefixOf } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { shellWord } from './command-name.ts';
 import { usageError } from './parse.ts';
@@ -18,16 +19,19 @@ export function typedOptionsOf(command: Command): readonly TypedOption[] {
 }
 
 /** @param prefix the given key prefix, which no choice widens */
-export function severalApplications(
+export async function severalApplications(
+  selection: Selection,
   applications: readonly Application[],
   prefix: string,
   typed: readonly TypedOption[],
-): Error {
+): Promise<Error> {
+  const sessionIds: string[] = [];
+  for await (const { id } of selection.items()) if (loginKeyOf(id) === undefined) sessionIds.push(id);
   const commandOf = (options: readonly TypedOption[]): string =>
     ['holdfast delete', ...options.flat().flatMap((word) => (word === undefined ? [] : shellWord(word)))].join(' ');
   const others = typed.filter(([flag]) => flag !== '--db' && flag !== '--prefix');
   const choices = applications.slice(0, CHOICES_MAX).map((application) =>
-    prefixesOf(application, applications, prefix)
+    prefixesOf(application, applications, sessionIds, prefix)
       .map((each) =>
         commandOf([...others, ['--db', `${application.db}`], ...(each ? [['--prefix', each] as const] : [])]),
       )
@@ -35,18 +39,30 @@ export function severalApplications(
   );
   const more = applications.length > CHOICES_MAX ? ` holdfast list --user shows the keys of the others.` : '';
   const error = usageError(
-    `nothing was deleted, because this user ID has logins in ${applications.length} applications or tenants, and can be a different person in each`,
+    `nothing was deleted, because this user ID has logins in ${applications.length} applications, tenants or kinds of users, and can be a different person in each`,
     `choose one, or add --all to log them all out.${more}`.replace(/\.$/, ''),
   );
   return Object.assign(error, { commands: [...choices, commandOf([...typed, ['--all', undefined]])] });
 }
 
-/** An application's prefix also covers its tenants. Then only the prefixes of its own records leave them out. */
-function prefixesOf(application: Application, all: readonly Application[], given: string): readonly string[] {
-  const prefix = application.prefix.startsWith(given) ? application.prefix : given;
-  const coversOthers = all.some(
-    (other) =>
-      other !== application && other.db === application.db && other.guards.some((guard) => guard.startsWith(prefix)),
-  );
-  return coversOthers ? application.guards.map(recordsPrefixOf) : [prefix];
+/** The key prefixes that select an application and no other. Its own prefix may also cover its tenants, or be empty. */
+function prefixesOf(
+  application: Application,
+  all: readonly Application[],
+  sessionIds: readonly string[],
+  given: string,
+): readonly string[] {
+  const startsOf = ({ guards, sessionPrefixes }: Application) => [...guards.map(recordsPrefixOf), ...sessionPrefixes];
+  const foreign = all.filter((other) => other !== application && other.db === application.db).flatMap(startsOf);
+  const narrowed = (prefix: string): string => (prefix.startsWith(given) ? prefix : given);
+  const isOwn = (prefix: string): boolean => !foreign.some((start) => start.startsWith(prefix));
+  if (isOwn(narrowed(application.prefix))) return [narrowed(application.prefix)];
+  // If another application's prefix continues that of a session, the first characters of its ID tell them apart.
+  const ofSessions = sessionIds.map(locate).flatMap(({ db, key }) => {
+    let prefix = prefixOfSession(key);
+    if (db !== application.db || !application.sessionPrefixes.includes(prefix)) return [];
+    for (const character of key.slice(prefix.length)) if (!isOwn(prefix)) prefix += character;
+    return prefix;
+  });
+  return [...new Set([...application.guards.map(recordsPrefixOf), ...ofSessions].map(narrowed))];
 }

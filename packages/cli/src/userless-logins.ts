@@ -1,10 +1,10 @@
 /** Tells whether keys without a user may be logins, in an application that has no login package. */
 import { toJson } from '@holdfast/api-json';
 import { Selection } from '@holdfast/client/internal';
-import { decodeStored, type ListItem, locate, sessionsPrefixOf } from '@holdfast/protocol';
+import { decodeStored, type ListItem, locate, packageField, sessionsPrefixOf } from '@holdfast/protocol';
 import type { Deletion } from './empty-deletion.ts';
 import { definedOf } from './parse.ts';
-import { isMarker, packageField, userField, VALUE_BYTES_MAX, valuesAt } from './policies/session-groups.ts';
+import { isMarker, userField, VALUE_BYTES_MAX, valuesAt } from './policies/session-groups.ts';
 
 const GROUPS_MAX = 16;
 /** How JSON and PHP's serializations begin. Any other value may be encoded or encrypted. */

@@ -25,10 +25,32 @@ describe('delete --user', () => {
   });
   beforeEach(() => redis.flushall());
 
-  const logIn = (start: string, db = 0, kind = 'd') =>
-    client.store(`${prefixOf(db)}${start}login:${kind}${hex(31)}`, '{}', { user: '42' });
+  /** @param guards the prefixes of all guards with the same users */
+  const logIn = (start: string, db = 0, kind = 'd', guards?: readonly string[]) =>
+    client.store(`${prefixOf(db)}${start}login:${kind}${hex(31)}`, JSON.stringify({ guards }), { user: '42' });
+  const saveSession = (prefix: string, db = 0, data: object = {}) =>
+    client.store(`${prefixOf(db)}${prefix}${randomBytes(24).toString('base64url')}`, data, { user: '42' });
   const left = () => client.count({ user: '42' });
   const commandsIn = (stderr: string): string[] => stderr.match(/(?<=^ {4})holdfast .*/gm) ?? [];
+
+  /** Runs each choice of a refusal, and returns how many sessions each has ended. */
+  async function endedByChoices(line = 'delete --user 42'): Promise<number[]> {
+    const { exitCode, stderr } = await run(line);
+    assert.equal(exitCode, 2);
+    const commands = commandsIn(stderr);
+    assert.match(commands.pop() ?? '', / --all$/);
+    const counts: number[] = [];
+    for (const choice of commands) {
+      const before = await left();
+      for (const command of choice.split('; ')) {
+        const { exitCode, stderr } = await connectedIo().run(command.replace('holdfast ', ''));
+        assert.deepEqual([exitCode, stderr], [0, ''], command);
+      }
+      counts.push(before - (await left()));
+    }
+    assert.equal(await left(), 0);
+    return counts;
+  }
 
   /** Runs `action` once, just before the command's first deletion. */
   function beforeDeletion(action: () => Promise<unknown>) {
@@ -51,22 +73,40 @@ describe('delete --user', () => {
   }
 
   it('deletes nothing if several applications, tenants or databases match, and each choice ends only one', async () => {
-    const starts = ['blog:', 'shop:', 'shop:admin:', 'shop:@acme:', 'shop:@acme:admin:', 'shop:@beta:'];
-    await Promise.all([...starts.map((start) => logIn(start)), logIn('shop:', 2, 't')]);
+    for (const start of ['shop:', 'shop:@acme:'])
+      for (const guard of ['', 'api:']) await logIn(start + guard, 0, 'd', [start, `${start}api:`]);
+    await Promise.all([logIn('blog:'), logIn('shop:@beta:'), logIn('shop:', 2, 't')]);
     for (const flags of ['', ' --prefix shop:', ' --db 0 --prefix shop:', ' --created-after 1h'])
       assert.deepEqual(await outcomeOf(`delete --user 42${flags}`), [2, ''], flags);
     const commands = commandsIn((await run('delete --user 42 --reason stolen')).stderr);
     assert.deepEqual(JSON.parse((await run('delete --user 42 --json')).stderr).error.commands.length, commands.length);
     assert.match(commands.pop() ?? '', /^holdfast delete --user 42 --reason stolen .* --all$/);
-    const counts = [await left()];
-    for (const choice of commands) {
-      for (const command of choice.split('; ')) {
-        const { exitCode, stderr } = await connectedIo().run(command.replace('holdfast ', ''));
-        assert.deepEqual([exitCode, stderr], [0, ''], command);
+    assert.deepEqual(await endedByChoices(), [1, 2, 2, 1, 1]);
+  });
+
+  it('tells user 42 from admin 42, also within a given prefix', async () => {
+    for (const admins of ['shop:admin:', 'shop:admin-', 'shop:com.example.Admin:'])
+      for (const flags of ['', ' --prefix shop:']) {
+        await Promise.all([logIn('shop:'), logIn('shop:'), logIn(admins)]);
+        assert.deepEqual(await endedByChoices(`delete --user 42${flags}`), [2, 1], admins);
       }
-      counts.push(await left());
+  });
+
+  it('tells applications without a package apart, by their prefixes and databases', async () => {
+    for (const prefix of ['', '', 'auth:', 'blog_', 'sess:', 'sess:', 'sess:', 'sess:blog:']) await saveSession(prefix);
+    await Promise.all([saveSession('sess:', 2), logIn('shop:'), logIn('shop:')]);
+    assert.deepEqual(await endedByChoices(), [2, 1, 1, 3, 1, 2, 1]);
+  });
+
+  it("ends one application's sessions, with or without a prefix, and with its own login records", async () => {
+    for (const prefix of ['', 'sess:', 'shop_']) {
+      await Promise.all(Array.from({ length: 200 }, () => saveSession(prefix)));
+      assert.deepEqual(await outcomeOf('delete --user 42'), [0, '200'], prefix);
     }
-    assert.deepEqual(counts, [7, 6, 4, 2, 1, 0]);
+    await Promise.all([logIn('shop:'), saveSession('shop:sess:')]);
+    assert.deepEqual(await outcomeOf('delete --user 42'), [0, '2']);
+    await Promise.all([logIn('shop:'), saveSession('sess:', 1), saveSession('sess:', 1, { 'holdfast:shop:': {} })]);
+    assert.deepEqual(await outcomeOf('delete --user 42'), [0, '3']);
   });
 
   it('ends several with --all, as do the calls that never refuse', async () => {
@@ -90,25 +130,11 @@ describe('delete --user', () => {
     assert.equal((await run('delete --prefix shop: --all')).exitCode, 2);
   });
 
-  /** Like a package, so that the server writes the marker of this prefix. */
-  const createRecord = (start: string, user = '42') =>
-    redis.call('SESSION.CREATE', `${start}login:d${hex(31)}`, user, '{}', 'PX', 600_000);
-
-  it('tells applications apart whose prefixes begin alike', async () => {
-    await Promise.all(['acme:shop:', 'acme:shop:admin:', 'acme:blog:'].map((start) => createRecord(start)));
-    const { exitCode, stderr } = await run('delete --user 42');
-    assert.deepEqual([exitCode, stderr.match(/--prefix \S+/g)], [2, ['--prefix acme:blog:', '--prefix acme:shop:']]);
-    assert.equal((await run('delete --user 42 --prefix acme')).exitCode, 2);
-    assert.deepEqual(await outcomeOf('delete --user 42 --prefix acme:shop:'), [0, '2']);
-  });
-
-  it('takes two guards for one application if anybody has used its own prefix, or if that is given', async () => {
-    for (const prefix of ['news:', 'news_', 'acme:news:']) {
-      const logInTwice = () => Promise.all([createRecord(`${prefix}admin:`), createRecord(`${prefix}api:`)]);
-      await logInTwice();
-      assert.deepEqual(await outcomeOf(`delete --user 42 --prefix ${prefix}`), [0, '2'], prefix);
-      await Promise.all([createRecord(prefix, '7'), logInTwice()]);
-      assert.deepEqual(await outcomeOf('delete --user 42'), [0, '2'], prefix);
+  it('takes guards for one application if any of their records says so', async () => {
+    const guards = ['news:', 'news:admin:', 'news:api:'];
+    for (const [own = '', thiefs = ''] of [guards, guards.slice(1), guards.toReversed()]) {
+      await Promise.all([logIn(own), logIn(thiefs, 0, 'd', guards)]);
+      assert.deepEqual(await outcomeOf('delete --user 42'), [0, '2'], own);
     }
   });
 
@@ -125,12 +151,11 @@ describe('delete --user', () => {
   });
 
   it('is not refused for further guards, an impersonation in another tenant, or many records', async () => {
-    await client.store(`${prefixOf(2)}shop:transition`, 1);
-    for (const start of ['shop:admin:', 'shop:admin-', 'shop:com.example.User:', 'shop:User:1f3c:'])
-      await logIn(start, 2);
+    const guards = ['shop:', 'shop:admin:', 'shop:admin-', 'shop:api:'];
+    for (const start of guards) await logIn(start, 2, 'd', guards);
     await logIn('shop:@acme:', 2, 'i');
     assert.deepEqual(await outcomeOf('delete --user 42'), [0, '5']);
-    await Promise.all(Array.from({ length: 1_100 }, (_, at) => logIn(at % 2 ? 'shop:api:' : 'shop:admin:', 2)));
+    await Promise.all(Array.from({ length: 1_100 }, (_, at) => logIn(guards[at % 2] ?? '', 2, 'd', guards)));
     await logIn('blog:', 2);
     await client.store('\u00102:\u0011shop:\xff', 1, { user: '42' });
     assert.deepEqual(await outcomeOf('delete --user 42'), [2, '']);
@@ -138,23 +163,21 @@ describe('delete --user', () => {
   });
 
   it("ends a thief's login that begins after its look, and spares and reports a stranger's", async () => {
+    const guards = ['shop:', 'shop:api:'];
+    await logIn('shop:', 0, 'd', guards);
+    const withThief = beforeDeletion(() => logIn('shop:api:', 0, 'd', guards));
+    assert.deepEqual(await outcomeOf('delete --user 42', withThief), [0, '2']);
     await logIn('shop:');
-    assert.deepEqual(
-      await outcomeOf(
-        'delete --user 42',
-        beforeDeletion(() => logIn('shop:admin:')),
-      ),
-      [0, '2'],
-    );
-    await logIn('shop:');
-    assert.deepEqual(
-      await outcomeOf(
-        'delete --user 42',
-        beforeDeletion(() => logIn('blog:')),
-      ),
-      [10, '1'],
-    );
+    const withStranger = beforeDeletion(() => logIn('blog:'));
+    assert.deepEqual(await outcomeOf('delete --user 42', withStranger), [10, '1']);
     assert.match((await client.list({ user: '42' })).items[0]?.id ?? '', /^blog:/);
+  });
+
+  it("keeps to a token's scope that has only one of the guards", async () => {
+    const [file, guards] = [join(directory, 'guard-token'), ['shop:', 'shop:api:']];
+    writeFileSync(file, (await run('token create api --role app --prefix shop:api:')).stdout, { mode: 0o600 });
+    for (const guard of guards) await logIn(guard, 0, 'd', guards);
+    assert.deepEqual(await outcomeOf(`delete --user 42 --token-file ${file}`), [0, '1']);
   });
 
   it("keeps to a token's scope and database, also for binary keys", async () => {

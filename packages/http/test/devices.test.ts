@@ -114,6 +114,16 @@ describe("the routes for a user's devices", () => {
     assert.equal((await keysWithoutMarkers(connections[0])).length, 1);
   });
 
+  it('tell applications without a package apart, and show a helpdesk nothing of their keys', async () => {
+    for (const id of ['blog:SECRET:a', 'wiki:SECRET:b']) await server.node.client().store(id, {}, { user: 'gus' });
+    const refusal = await as('alice', 'DELETE /v1/devices?user=gus&device=all');
+    const listed = await as('alice', 'GET /v1/devices?user=gus');
+    assert.deepEqual([refusal.status, listed.json.applications.length], [400, 2]);
+    assert.doesNotMatch(JSON.stringify([refusal.json, listed.json]), /SECRET/);
+    assert.equal((await as('reader', 'GET /v1/devices?user=gus')).json.applications[0].prefix, 'blog:SECRET:');
+    assert.equal((await as('alice', 'DELETE /v1/devices?user=gus&device=all&allApplications')).json.deleted, 2);
+  });
+
   it('end the devices of several applications, tenants or databases only if asked to', async () => {
     await logIn(0, 'fay', 'a');
     await logIn(0, 'fay', 'b', recordKey('shop:@acme:login:d'));

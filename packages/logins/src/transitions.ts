@@ -4,13 +4,11 @@
  */
 import { Threshold } from '@holdfast/base';
 import { Requester } from '@holdfast/frontend';
-import { encodeValue, isInScope, isRequestError, markerOf, storeCommand } from '@holdfast/protocol';
+import { encodeValue, isInScope, isPersonalPrefix, isRequestError, markerOf, storeCommand } from '@holdfast/protocol';
 
 /** How long a node or proxy assumes that a marker still exists. FLUSHALL or a restore can remove it. */
 const recheckMs = new Threshold('redis.markerRecheckMs', 60_000, [1, 200]);
 const rememberedMax = new Threshold('redis.markersRememberedMax', 10_000, [1, 2]);
-/** Such a prefix belongs to one user, and has no transition. */
-const personalPrefix = /:[0-9a-f]{31}:$/;
 
 interface Closing {
   readonly atMs: number;
@@ -29,7 +27,7 @@ export function closeTransition(
   const known = closings.get(service) ?? new Map<string, Closing>();
   const earlier = known.get(id);
   if (earlier !== undefined && !recheckMs.isReachedBy(nowMs - earlier.atMs)) return earlier.done;
-  if (personalPrefix.test(applicationPrefix) || (principal.scope && !isInScope(principal.scope, id))) return undefined;
+  if (isPersonalPrefix(applicationPrefix) || (principal.scope && !isInScope(principal.scope, id))) return undefined;
   if (rememberedMax.isReachedBy(known.size)) known.clear();
   const done = writeMarker(new Requester(service, principal), id).catch((error: unknown) => {
     if (!isRequestError(error) || error.code !== 'CONFLICT') known.delete(id);

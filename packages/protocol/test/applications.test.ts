@@ -1,63 +1,91 @@
 // Tier: short
 import assert from 'node:assert/strict';
-import { applicationsOf, prefixOf, sharedPrefixesOf } from '../src/index.ts';
+import { createHash } from 'node:crypto';
+import { ApplicationSurvey, encodeValue, prefixOf, prefixOfSession } from '../src/index.ts';
 
-const recordOf = (start: string, db = 0, letter = 'd'): string =>
-  `${prefixOf(db)}${start}login:${letter}${'0'.repeat(31)}`;
-const prefixesOf = (...starts: string[]): string[] =>
-  applicationsOf(starts.map((start) => recordOf(start))).map(({ prefix }) => prefix);
+type Entry = readonly [id: string, value?: unknown];
 
-describe('the applications of login records', () => {
-  it('are one, whichever of its guards the user and a thief have used', () => {
-    const guards = ['', 'admin:', 'api:', 'admin-', 'staff-', 'com.shop.User:', 'com.shop.User:9f2c:', 'login:'];
-    for (const prefix of ['shop:', 'shop_', 'acme:shop:', 'shop:@acme:', 'shop:@eu/acme%20co:'])
-      for (const own of guards)
-        for (const thiefs of guards) {
-          const ids = [recordOf(prefix + own), recordOf(prefix + thiefs)];
-          const known = sharedPrefixesOf(applicationsOf(ids)).filter((shared) => shared === prefix);
-          assert.equal(applicationsOf(ids, known).length, 1, `${ids}`);
-        }
+const record = (start: string, guards?: unknown, db = 0, letter = 'd'): Entry => [
+  `${prefixOf(db)}${start}login:${letter}${'0'.repeat(31)}`,
+  JSON.stringify({ guards }),
+];
+
+function surveyOf(...entries: Entry[]): ApplicationSurvey {
+  const survey = new ApplicationSurvey();
+  for (const [id, value = {}] of entries) survey.add(id, encodeValue(value));
+  return survey;
+}
+
+const groupsOf = (...entries: Entry[]): string[] =>
+  surveyOf(...entries)
+    .applications()
+    .map(({ db, guards, sessionPrefixes }) => [db, ...guards, ...sessionPrefixes].join(' '));
+
+describe("the applications of a user's sessions", () => {
+  it('differ by prefix, guard, tenant and database', () => {
+    const starts = ['shop-eu:', 'shop:', 'shop:@acme:', 'shop:@acme:admin:', 'shop:admin-'];
+    const entries = [record('shop:', [], 12, 't'), ...starts.toReversed().map((start) => record(start))];
+    assert.deepEqual(groupsOf(...entries), [...starts.map((start) => `0 ${start}`), '12 shop:']);
   });
 
-  it('may be guards only of a shared prefix that ends in a separator, in one database, and without a tenant', () => {
-    const ids = ['a:b-c:', 'a:b-d:', 'shop:', 'shop2:', 'x:@acme:', 'x:@beta:', 'y:a:'].map((start) => recordOf(start));
-    assert.deepEqual(sharedPrefixesOf(applicationsOf([...ids, recordOf('y:b:', 2)])), ['a:', 'a:b-']);
+  it('are one for the guards that any record names, within its database', () => {
+    const guards = ['shop:api:', 'shop:app:', 'shop:staff:'];
+    const entries = [record('shop:staff:'), record('shop:api:', guards), record('shop:app:')];
+    assert.deepEqual(surveyOf(...entries).applications(), [{ db: 0, prefix: 'shop:', guards, sessionPrefixes: [] }]);
+    assert.equal(groupsOf(...entries, record('shop:'), record('shop:app:', guards, 2)).length, 3);
   });
 
-  it('are one if a prefix without a colon begins the others', () => {
-    assert.deepEqual(prefixesOf('shop_admin:', 'shop_@acme:', 'shop_staff-', 'shop_'), ['shop_', 'shop_@acme:']);
+  it('are not joined by a guard in which the user has no login, or by a malformed value', () => {
+    assert.equal(groupsOf(record('a:', ['a:', 'both:']), record('b:', ['b:', 'both:'])).length, 2);
+    for (const guards of ['b:', null, 1, [1], { 'b:': 1 }])
+      assert.equal(groupsOf(record('a:', guards), record('b:')).length, 2);
   });
 
-  it('differ by prefix and by tenant', () => {
-    const starts = [
-      'a:blog:',
-      'a:shop:',
-      'shop-eu:',
-      'shop2:',
-      'shop:',
-      'shop:@acme2:',
-      'shop:@acme:',
-      'shop:eu:@acme:',
-    ];
-    assert.deepEqual(prefixesOf(...starts.toReversed()), starts);
-    assert.deepEqual(prefixesOf('shop:@acme:admin:', 'shop:admin:'), ['shop:@acme:', 'shop:admin:']);
+  it('are one for the personal prefixes of one kind of user', () => {
+    const personal = (kind: string, digit: string) => record(`shop:${kind}:${digit.repeat(31)}:`);
+    const found = surveyOf(personal('User', 'a'), personal('User', 'b'), personal('Admin', 'a')).applications();
+    assert.deepEqual(
+      found.map(({ guards }) => guards.length),
+      [1, 2],
+    );
   });
 
-  it('differ by database, and name their guards once, for records of every kind', () => {
-    const ids = [
-      recordOf('shop:', 12, 't'),
-      recordOf('shop:admin:', 2, 'i'),
-      recordOf('shop:', 2),
-      recordOf('shop:', 2, 't'),
-    ];
-    assert.deepEqual(applicationsOf([...ids, recordOf('shop:')]), [
-      { db: 0, prefix: 'shop:', guards: ['shop:'] },
-      { db: 2, prefix: 'shop:', guards: ['shop:', 'shop:admin:'] },
-      { db: 12, prefix: 'shop:', guards: ['shop:'] },
-    ]);
+  it("include the sessions under a guard's prefix, but no tenant's", () => {
+    const entries = [record('shop:'), ['shop:sess:1'], ['shop:@acme:sess:1'], ['sess:1']] as const;
+    assert.deepEqual(groupsOf(...entries), ['0 sess:', '0 shop: shop:sess:', '0 shop:@acme:sess:']);
   });
 
-  it('do not include other sessions', () => {
-    assert.deepEqual(applicationsOf(['blog:sess:1', 'blog:login:1', `\u0010import:${recordOf('blog:')}`]), []);
+  it("omit impersonations, an import's records, and a package's sessions beside login records", () => {
+    const packaged = ['sess:1', { 'holdfast:shop:': {} }] as const;
+    const others = [record('blog:', [], 0, 'i'), ['\u0010import:1'], packaged, ['sess:2']] as const;
+    assert.deepEqual(groupsOf(record('shop:'), ...others), ['0 shop:']);
+    assert.deepEqual(groupsOf(packaged, ['blog:1']), ['0 blog:', '0 sess:']);
+  });
+});
+
+describe("the prefix of a user's session", () => {
+  const idsOf = (seed: number): string[] => {
+    const bytes = createHash('sha512').update(`${seed}`).digest();
+    const [url, hex] = [bytes.toString('base64url'), bytes.toString('hex')];
+    const uuid = hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*/, '$1-$2-$3-$4-$5');
+    const plain = url.replace(/[_-]/g, 'a');
+    return [url.slice(0, 32), url.slice(0, 43), uuid, hex.slice(0, 32), hex.slice(0, 64), plain.slice(0, 40)];
+  };
+
+  it('is the same for every ID of a usual form', () => {
+    const prefixes = ['', 'sess:', 'rack:session:2::', 'shop_', 'my_session_shop-', 'a:SHOP.'];
+    for (const prefix of prefixes)
+      for (let seed = 0; seed < 2_000; seed += 1)
+        for (const id of idsOf(seed)) assert.equal(prefixOfSession(prefix + id), prefix, id);
+  });
+
+  it('need not end in punctuation', () => {
+    for (const prefix of ['sf_s', 'shop'])
+      for (const id of idsOf(0)) assert.equal(prefixOfSession(prefix + id), prefix, id);
+  });
+
+  it('ends before an ID that a name follows, and at the last colon of a short key', () => {
+    const keys = [`sess:${idsOf(0)[0]}:flash`, 'sess:phone', 'phone', 'my-phone', `${idsOf(0)[2]}:${idsOf(1)[0]}`];
+    assert.deepEqual(keys.map(prefixOfSession), ['sess:', 'sess:', '', '', `${idsOf(0)[2]}:`]);
   });
 });

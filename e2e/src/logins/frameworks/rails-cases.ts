@@ -38,9 +38,22 @@ async function usersOf(app: App, browser: Browser): Promise<(string | null)[]> {
 
 const adminPrefix = (app: App): string => `${app.instance.settings.PREFIX}admin-`;
 
-/** `holdfast delete --user` would also end the logins of the user with the same ID. */
+/** It spares the logins of the user with the same ID. */
 function deleteAdmin(site: Site, app: App, { id }: Account): Promise<unknown> {
   return site.redis.call('SESSION.DELUSER', id, 'PREFIX', adminPrefix(app));
+}
+
+export async function deletionByCommand(site: Site): Promise<void> {
+  const app = await site.limited();
+  const ann = await app.register();
+  const admin = await adminLike(app, ann);
+  const [laptop, desk] = [await app.addDevice(ann), await logInAdmin(app, admin)];
+  const users = async () => [await app.user(laptop), (await usersOf(app, desk))[0]];
+  const { PREFIX } = app.instance.settings;
+  await assert.rejects(site.deleteByCommand(ann.id, PREFIX), /has logins in 2 applications/);
+  assert.deepEqual(await users(), [ann.name, admin.name], 'a refused deletion ended a login');
+  await site.deleteByCommand(ann.id, `${PREFIX}login:`);
+  assert.deepEqual(await users(), [null, admin.name], "the user's deletion ended the administrator's login");
 }
 
 export async function impersonationAcrossScopes(site: Site): Promise<void> {

@@ -96,6 +96,7 @@ function rails(suite: RubySuite, logins: 'Devise' | 'hand-made', store?: string)
           'tenants-apartment': { run: (site) => tenantsWithoutSetting(suite, 'apartment', site), isSlow: true },
           'page-confirmation': { run: own.confirmationOnPage, needs: 'chromium', isSlow: true },
           scopes: { run: own.impersonationAcrossScopes },
+          'scopes-deletion': { run: own.deletionByCommand },
           'scopes-with-passwords': { run: own.passwordsInTwoScopes },
           'scopes-previous-release': { run: own.scopesBesidePreviousRelease, isSlow: true },
           'token-requests': { run: own.bypassForTokens, isSlow: true },

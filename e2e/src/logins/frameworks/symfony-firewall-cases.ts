@@ -104,18 +104,23 @@ export async function sameUser(site: Site): Promise<void> {
   assert.equal(await lettersOf(site, ann, `${site.prefix}forum:`), '', 'an ended login left a fresh record');
 }
 
-/** Even if nobody has ever used `main`, a deletion must not take the other firewalls for two applications. */
-export async function withoutMain(site: Site): Promise<void> {
-  const prefix = site.prefix.replace(':', 'c:');
-  await using app = await site.spawn(() => ({ PREFIX: prefix }));
-  await app.listening();
+/** `holdfast delete --user` takes `main` and `forum` for one person's, but not `admin`. */
+export async function deletionByCommand(site: Site): Promise<void> {
+  const [app] = await site.pair();
   const ann = await app.register();
-  const browser = await logInAsAdmin(app, ann);
-  await app.call(browser, 'forum/login', { _username: ann.name, _password: PASSWORD });
-  const usersOf = async () => [await userIn(app, 'admin', browser), await userIn(app, 'forum', browser)];
-  assert.deepEqual(await usersOf(), [ann.name, ann.name]);
-  await site.servers.store.cluster.run('delete', '--user', ann.id);
-  assert.deepEqual(await usersOf(), [null, null], 'the deletion missed a firewall');
+  const [laptop, thief, desk] = [await app.addDevice(ann), new Browser(), await logInAsAdmin(app, ann)];
+  await app.call(thief, 'forum/login', { _username: ann.name, _password: PASSWORD });
+  const users = async () => [
+    await app.user(laptop),
+    await userIn(app, 'forum', thief),
+    await userIn(app, 'admin', desk),
+  ];
+  await assert.rejects(site.deleteByCommand(ann.id), /has logins in 2 applications/);
+  assert.deepEqual(await users(), [ann.name, ann.name, ann.name], 'a refused deletion ended a login');
+  await site.deleteByCommand(ann.id, `${site.prefix}admin:`);
+  assert.deepEqual(await users(), [ann.name, ann.name, null], "the administrator's deletion ended the user's login");
+  await site.deleteByCommand(ann.id);
+  assert.deepEqual(await users(), [null, null, null], 'the deletion missed a firewall');
 }
 
 export async function endings(site: Site): Promise<void> {

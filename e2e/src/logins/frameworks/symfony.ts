@@ -62,7 +62,7 @@ function variant(suite: PhpSuite, query = ''): Variant {
       'firewalls-impersonation': { run: firewalls.impersonation },
       'firewalls-independent': { run: firewalls.independentLogins },
       'firewalls-same-user': { run: firewalls.sameUser },
-      'firewalls-without-main': { run: firewalls.withoutMain },
+      'firewalls-deletion': { run: firewalls.deletionByCommand },
       'firewalls-endings': { run: firewalls.endings },
       'firewalls-devices': { run: firewalls.devicesOfOneKind },
       'firewalls-refused-ending': { run: firewalls.refusedEnding },

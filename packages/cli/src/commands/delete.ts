@@ -33,7 +33,7 @@ export function deleteCommand(io: Io): Command {
     .argument('[id...]', 'session ids');
   withFilterOptions(command, true).option(
     '--all',
-    'with --user: log this user ID out of several applications, tenants or databases',
+    'with --user: log this user ID out of several applications, tenants, databases or kinds of users',
   );
   const typed = typedOptionsOf(command);
   return command.action(async (ids: readonly string[], options: DeleteOptions) => {
@@ -93,7 +93,8 @@ async function deleteMany(
     let selection = new Selection(client, filter, db);
     if (isByUser && !options.all) {
       const { applications, selection: chosen } = await selection.surveyLogins();
-      if (applications.length > 1) throw severalApplications(applications, locate(filter.prefix ?? '').key, typed);
+      if (applications.length > 1)
+        throw await severalApplications(selection, applications, locate(filter.prefix ?? '').key, typed);
       selection = chosen;
     }
     const otherFlags = Object.keys(options)

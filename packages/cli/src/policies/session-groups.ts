@@ -1,12 +1,19 @@
 /** Tells the sessions of applications that have a login package from those of applications that have none. */
-import { type Answers, type ListItem, loginKeyOf, markerOf, mayBeMarker, sessionsPrefixOf } from '@holdfast/protocol';
+import {
+  type Answers,
+  isUnusedTransition,
+  type ListItem,
+  loginKeyOf,
+  markerOf,
+  mayBeMarker,
+  packageField,
+  sessionsPrefixOf,
+} from '@holdfast/protocol';
 import type { SessionClient } from '../io.ts';
 
 const GROUPS_MAX = 16;
 const PAGES_MAX = 3;
 export const VALUE_BYTES_MAX = 65_536;
-/** Every package keeps a field with such a name in the session of a user who is logged in. */
-export const packageField = /holdfast[_.:]/;
 /** Where the usual libraries keep the user. */
 export const userField =
   /"passport":\{"user"|"user(_?[iI]d)?":|_user_id|warden\.user|login_web_|_security_|SECURITY_CONTEXT/;
@@ -27,6 +34,8 @@ export class SessionGroups {
 
   add(item: ListItem): void {
     const { id, metadata } = item;
+    // A transition's marker shows its application, and the notes of back-channel logout belong to none.
+    if (isUnusedTransition(id, metadata.createdAt, metadata.lastAccessedAt)) return;
     const application = isMarker(item) ? id.slice(0, -markerOf('').length) : loginKeyOf(id)?.applicationPrefix;
     const prefix = metadata.user === null ? sessionsPrefixOf(id) : undefined;
     if (application !== undefined) this.#applications.add(application);

@@ -21,7 +21,7 @@ import { flag, integer, text, type Values } from '../api/parameter.ts';
 import { json } from '../exchange/http-response.ts';
 import { wallOffsetOf } from '../sessions/session-response.ts';
 import { actFor } from './helpdesk-access.ts';
-import { checkOneApplication } from './several-applications.ts';
+import { checkOneApplication, withoutSessionPrefixes } from './several-applications.ts';
 
 const PATH = '/v1/devices';
 const searchParameters = { user: text, db: integer, application: text, prefix: text };
@@ -64,7 +64,7 @@ export const deviceRoutes: readonly Operation[] = [
         user: search.user,
         items: rows.map((row) => rowDocument(row, nameOf(row), caller)),
         complete: isComplete,
-        applications,
+        applications: caller.principal.role === 'helpdesk' ? applications.map(withoutSessionPrefixes) : applications,
         similarUsers: similar,
       });
     },

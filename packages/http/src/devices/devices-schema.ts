@@ -18,9 +18,10 @@ const item = object({
 });
 
 const application = object({
-  db: is(integer, 'Redis database of its login records'),
+  db: is(integer, 'Redis database of its keys'),
   prefix: is(text, 'The start that its keys share'),
   guards: is(listOf(text), 'The values of `application` in its rows'),
+  sessionPrefixes: is(listOf(text), 'The key prefixes of its sessions that are no login records; empty for a helpdesk'),
 });
 
 export const devicesSchema = object({
@@ -29,7 +30,7 @@ export const devicesSchema = object({
   complete: is(boolean, 'False if the user has more sessions than the 1,000 that the rows cover'),
   applications: is(
     listOf(application),
-    "The applications and tenants of the user's own logins. The user can be a different person in each",
+    "The applications, tenants and kinds of users of the user's own logins. The user can be a different person in each",
   ),
   similarUsers: is(
     listOf(text),

@@ -49,7 +49,7 @@ const meanings: ReadonlyMap<string, string> = new Map([
   // Filters, paging and statistics.
   ['prefix', 'Only sessions whose id starts with this prefix'],
   ['db', 'Only sessions in this Redis database, in which `prefix` then applies'],
-  ['allApplications', 'Lets `device=all` end the logins of several applications, tenants or databases'],
+  ['allApplications', 'Lets `device=all` end the logins of several applications, tenants, databases or kinds of users'],
   ['shard', 'Only sessions in this shard'],
   ['sizeBytesMin', 'Minimum session size in bytes'],
   ['sizeBytesMax', 'Maximum session size in bytes'],

@@ -71,10 +71,10 @@ describeInBrowser('the dashboard, as it is deployed', (browser) => {
     await page.goto(`${url}#/${name}?${new URLSearchParams(query)}`);
   }
 
-  async function logIn(user: string, application: string, db = 5): Promise<string> {
+  async function logIn(user: string, application: string, db = 5, value = '{}'): Promise<string> {
     const key = `${application}login:d${randomBytes(16).toString('hex').slice(1)}`;
     const tags = ['device:phone', ...addresses.map((address) => `address:${address}`)];
-    await server.node.client().store(`\u0010${db}:${key}`, '{}', { user, tags });
+    await server.node.client().store(`\u0010${db}:${key}`, value, { user, tags });
     return key;
   }
 
@@ -150,8 +150,8 @@ describeInBrowser('the dashboard, as it is deployed', (browser) => {
   });
 
   it('ends all guards of one application at once, but no application that it has not shown', async () => {
-    await redis.set('shop:transition', 1);
-    for (const guard of ['shop:admin:', 'shop:staff-']) await logIn('43', guard);
+    const guards = ['shop:admin:', 'shop:staff-'];
+    for (const guard of guards) await logIn('43', guard, 5, JSON.stringify({ guards }));
     await open('helpdesk', 'sessions', { user: '43' });
     await click('Log out everywhere');
     const stranger = await logIn('43', 'blog:');
@@ -160,6 +160,21 @@ describeInBrowser('the dashboard, as it is deployed', (browser) => {
     await redis.del(stranger);
     await confirm();
     await see('2 sessions deleted.');
+  });
+
+  it('tells applications without a package apart, and logs out only the chosen one', async () => {
+    for (const prefix of ['blog:', 'wiki:'])
+      await server.node.client().store(prefix + randomBytes(16).toString('hex'), {}, { user: '44' });
+    await open('admin', 'sessions', { user: '44' });
+    await click('Log out everywhere');
+    await dialog().getByText('blog: in database 0, wiki: in database 0').waitFor();
+    await dialog().getByLabel('of all these applications').waitFor();
+    await page.keyboard.press('Escape');
+    await page.getByRole('link', { name: 'blog: in database 0' }).click();
+    await click('Log out all of these');
+    await confirm();
+    await see('1 session deleted.');
+    assert.equal(await sessionsOf('44'), 1);
   });
 
   it('leads a helpdesk from a name that only looks right to the user', async () => {

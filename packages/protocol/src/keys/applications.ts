@@ -1,57 +1,135 @@
-/** Tells from login records which applications they belong to. The same user ID can be a different person in each. */
-import { locate, prefixOf } from './key-ids.ts';
-import { loginKeyOf } from './login-records.ts';
+/** Groups the sessions of one user ID by application, because that ID can be a different person in each. */
+import { decodeStored } from '../bytes/decode-value.ts';
+import { BYTES_SIGN, locate } from './key-ids.ts';
+import { isPersonalPrefix, loginKeyOf, PERSONAL_PART_LENGTH } from './login-records.ts';
+import { packageField, prefixOfSession } from './login-signs.ts';
 
-/** One application, or one of its tenants, in one database. */
+/** The keys in which a user ID is one person. They are in one database, and belong to one tenant and one kind of user. */
 export interface Application {
   readonly db: number;
-  /** The start that its keys share, such as `shop:` or `shop:@acme:`. Without a tenant, its tenants' keys begin so too. */
+  /** The start that its keys share, such as `shop:` or `shop:@acme:`. Other applications' keys can begin so too. */
   readonly prefix: string;
-  /** What precedes `login:` in its records, such as `shop:` and `shop:admin:`. */
+  /** What precedes `login:` in its records, such as `shop:` and `shop:api:`. */
   readonly guards: readonly string[];
+  /** What precedes the random part in the keys of its other sessions, such as `sess:`. */
+  readonly sessionPrefixes: readonly string[];
 }
 
-/** A tenant's mark follows the application's prefix, and precedes the name of a guard. */
-const throughTenant = /^.*@[^@:]+:/s;
+/** What has been seen in one database. */
+interface Prefixes {
+  /** For each guard with a login, the guards that its records name as having the same users. */
+  readonly guards: Map<string, Set<string>>;
+  /** A thief could begin an impersonation in another tenant, so these count for no application. */
+  readonly impersonated: Set<string>;
+  /** For each prefix of other sessions, whether a login package keeps its state in one of them. */
+  readonly sessions: Map<string, boolean>;
+}
 
-/**
- * The applications of the login records among these IDs, ordered by database and prefix. Nested prefixes are one
- * application, because a guard adds its name to the application's prefix. Only a tenant's mark separates them.
- * @param known the ID prefixes of applications that may have no record among the IDs
- */
-export function applicationsOf(ids: Iterable<string>, known: readonly string[] = []): Application[] {
-  const guards = new Set([...ids].flatMap((id) => loginKeyOf(id)?.applicationPrefix ?? []));
-  const applications = new Map<string, Application & { readonly guards: string[] }>();
-  let outer: Omit<Application, 'guards'> | undefined;
-  // In this order, a prefix is followed by all that begin with it.
-  for (const start of [...new Set([...guards, ...known])].sort()) {
-    const { db, key } = locate(start);
-    if (db === null) continue;
-    let prefix = throughTenant.exec(key)?.[0];
-    if (prefix === undefined) {
-      if (outer?.db !== db || !key.startsWith(outer.prefix)) outer = { db, prefix: key };
-      ({ prefix } = outer);
+/** Collects the sessions of one user ID. A session may be added again, with its data. */
+export class ApplicationSurvey {
+  readonly #databases = new Map<number, Prefixes>();
+
+  add(id: string, data: Uint8Array | null): void {
+    const { db, key } = locate(id);
+    if (db === null) return;
+    const seen: Prefixes = this.#databases.get(db) ?? {
+      guards: new Map(),
+      impersonated: new Set(),
+      sessions: new Map(),
+    };
+    this.#databases.set(db, seen);
+    const record = loginKeyOf(key);
+    if (record === undefined) {
+      const prefix = prefixOfSession(key.startsWith(BYTES_SIGN) ? key.slice(1) : key);
+      seen.sessions.set(prefix, seen.sessions.get(prefix) || packageField.test(textOf(data)));
+    } else if (record.kind === 'impersonation') {
+      seen.impersonated.add(record.applicationPrefix);
+    } else {
+      const alike = seen.guards.get(record.applicationPrefix) ?? new Set();
+      for (const guard of guardsIn(data)) alike.add(guard);
+      seen.guards.set(record.applicationPrefix, alike);
     }
-    if (!guards.has(start)) continue;
-    const name = `${db}:${prefix}`;
-    if (applications.get(name)?.guards.push(key) === undefined) applications.set(name, { db, prefix, guards: [key] });
   }
-  return [...applications.values()].sort((left, right) => left.db - right.db || (left.prefix < right.prefix ? -1 : 1));
+
+  /** Without login records, the keys tell everything. */
+  get needsData(): boolean {
+    return [...this.#databases.values()].some(({ guards }) => guards.size > 0);
+  }
+
+  /** Ordered by database and prefix. */
+  applications(): Application[] {
+    const hasRecords = this.needsData;
+    const applications = [...this.#databases].flatMap(([db, { guards, sessions }]) => {
+      const groups = groupsOf(guards).map((alike) => ({ guards: alike, sessionPrefixes: [] as string[] }));
+      const longestFirst = [...guards.keys()].sort().reverse();
+      for (const prefix of [...sessions.keys()].sort()) {
+        // A package's session logs nobody in without its record, which already counts for its application.
+        if (hasRecords && sessions.get(prefix)) continue;
+        const owner = longestFirst.find((guard) => isWithin(prefix, guard));
+        const group = groups.find((each) => owner !== undefined && each.guards.includes(owner));
+        if (group?.sessionPrefixes.push(prefix) === undefined) groups.push({ guards: [], sessionPrefixes: [prefix] });
+      }
+      return groups.map((group) => ({
+        db,
+        prefix: sharedStart([...group.guards, ...group.sessionPrefixes]),
+        ...group,
+      }));
+    });
+    return applications.sort((left, right) => left.db - right.db || (left.prefix < right.prefix ? -1 : 1));
+  }
+
+  /** If all sessions are login records in one database, returns the start that all guards with their users share. */
+  recordsScope(): { readonly db: number; readonly prefix: string } | undefined {
+    const [only, ...others] = this.#databases;
+    if (only === undefined || others.length > 0) return undefined;
+    const [db, { guards, impersonated, sessions }] = only;
+    const all = [...impersonated, ...[...guards].flatMap(([guard, alike]) => [guard, ...alike])];
+    return sessions.size > 0 ? undefined : { db, prefix: sharedStart(all) };
+  }
 }
 
-/**
- * The ID prefixes under which some of these applications could be mere guards. Keys do not show whether `a:b:` and `a:c:` are
- * two applications or two guards of `a:`. Such a prefix ends in neither a letter nor a digit.
- * @param applications in the order of `applicationsOf`
- */
-export function sharedPrefixesOf(applications: readonly Application[]): string[] {
-  const plain = applications.filter(({ prefix }) => !throughTenant.test(prefix));
-  const shared = plain.flatMap(({ db, prefix }, at) => {
-    const next = plain[at + 1];
-    return [...prefix.matchAll(/[^\p{L}\p{N}]/gu)]
-      .map((separator) => prefix.slice(0, separator.index) + separator[0])
-      .filter((start) => next?.db === db && next.prefix.startsWith(start))
-      .map((start) => prefixOf(db) + start);
-  });
-  return [...new Set(shared)];
+/** Joins two guards if a record of either names the other, or if they differ only in a part that belongs to one user. */
+function groupsOf(guards: Prefixes['guards']): string[][] {
+  const kindOf = (guard: string): string => (isPersonalPrefix(guard) ? guard.slice(0, -PERSONAL_PART_LENGTH) : guard);
+  const groups = new Map<string, string[]>();
+  for (const guard of guards.keys()) groups.set(kindOf(guard), [...(groups.get(kindOf(guard)) ?? []), guard]);
+  for (const [guard, alike] of guards) {
+    for (const other of alike) {
+      const [own, others] = [groups.get(kindOf(guard)), groups.get(kindOf(other))];
+      if (own === undefined || others === undefined || own === others) continue;
+      own.push(...others);
+      for (const moved of others) groups.set(kindOf(moved), own);
+    }
+  }
+  return [...new Set(groups.values())].map((group) => group.sort());
+}
+
+/** An application's prefix is its own, except for what follows a tenant's mark. */
+function isWithin(sessionPrefix: string, guard: string): boolean {
+  return guard !== '' && sessionPrefix.startsWith(guard) && !sessionPrefix.includes('@', guard.length);
+}
+
+/** It is one of the prefixes, or does not end in a letter or digit. */
+function sharedStart(prefixes: readonly string[]): string {
+  const [first = '', ...others] = prefixes.toSorted();
+  const last = others.at(-1) ?? first;
+  if (last.startsWith(first)) return first;
+  const characters = [...first];
+  while (!last.startsWith(characters.join('')) || /[\p{L}\p{N}]/u.test(characters.at(-1) ?? '')) characters.pop();
+  return characters.join('');
+}
+
+function guardsIn(data: Uint8Array | null): string[] {
+  try {
+    const value = data === null ? '{}' : decodeStored(data);
+    const { guards = [] } = JSON.parse(value instanceof Uint8Array ? textOf(value) : String(value));
+    return guards.filter((guard: unknown) => typeof guard === 'string');
+  } catch {
+    // An application may store any value under such a key.
+    return [];
+  }
+}
+
+function textOf(data: Uint8Array | null): string {
+  return data === null ? '' : new TextDecoder().decode(data);
 }

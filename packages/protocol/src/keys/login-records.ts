@@ -18,6 +18,9 @@ export const ADDRESS_TIME_TAG = 'address-time:';
 /** A letter and 31 digits end a record's key, and identify its device. */
 export const DEVICE_ID_LENGTH = 32;
 
+/** The length of the digits and the colon that end a personal prefix. */
+export const PERSONAL_PART_LENGTH = 32;
+
 const MARKER_NAME = 'transition';
 const MARKER_BYTES_MAX = 32;
 const recordKinds = { d: 'device', i: 'impersonation', k: 'token', t: 'transition' } as const;
@@ -45,6 +48,11 @@ export function recordsPrefixOf(applicationPrefix: string): string {
 /** The start that an application's transition records share. */
 export function transitionsPrefixOf(applicationPrefix: string): string {
   return `${recordsPrefixOf(applicationPrefix)}t`;
+}
+
+/** Whether this prefix belongs to one user, as do those of Spring's second records. It has no transition. */
+export function isPersonalPrefix(applicationPrefix: string): boolean {
+  return /:[0-9a-f]{31}:$/.test(applicationPrefix);
 }
 
 /** The key whose existence closes an application's transition. */

@@ -8,6 +8,29 @@ import { loginKeyOf } from './login-records.ts';
 const SESSION_ID_LENGTH_MAX = 256;
 /** The word "session", or the prefix of Symfony, Rack or Laravel's cache, whose rate limiters have no capitals. */
 const sessionWord = /(?<![a-z])sess|Sess|SESS|sf_s|(?<![^:])2::|cache[_-]?:?(?=(?![\da-f]{40})[a-zA-Z\d]{40}$)/;
+/** Every package keeps a field with such a name in the session of a user who is logged in. */
+export const packageField = /holdfast[_.:]/;
+
+/** A shorter part of a key is taken for a name, unless it is the last. */
+const RANDOM_LENGTH_MIN = 16;
+/** The forms of the IDs that frameworks and stores generate. */
+const USUAL_ID =
+  '(?:[\\w-]{32}|[\\w-]{43}|[\\w-]{64}|[A-Za-z\\d]{26}|[A-Za-z\\d]{40}|[\\da-f]{8}(?:-[\\da-f]{4}){4}[\\da-f]{8})$';
+/** What can precede an ID after the last colon. The first match counts, so no part of a usual ID passes for a name. */
+const namesBeforeId = [
+  `^(?=[\\da-f]+$|${USUAL_ID})`,
+  `^(?:[a-z][a-z\\d_.-]*?|[A-Z][A-Z\\d_.-]*?|[A-Z][a-z]{2,})[_.-](?=${USUAL_ID})`,
+  `^[a-z_.-]{3,}?(?=${USUAL_ID})`,
+].map((source) => new RegExp(source));
+
+/** What precedes the random ID in the key of a user's session, such as `sess:` or `shop_`. It may be empty. */
+export function prefixOfSession(key: string): string {
+  const parts = key.split(':');
+  const [id = ''] = parts.splice(parts.findLastIndex((part) => part.length >= RANDOM_LENGTH_MIN));
+  const forms = id.length > SESSION_ID_LENGTH_MAX ? [] : namesBeforeId;
+  const [name = ''] = forms.flatMap((form) => form.exec(id) ?? []);
+  return [...parts, name].join(':');
+}
 
 /**
  * If this looks like the ID of a web framework's session, returns the start that it shares with the other sessions of

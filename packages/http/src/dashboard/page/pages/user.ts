@@ -75,7 +75,8 @@ export function userPage(search: UserSearch): Page {
     button(limits === '' ? 'Log out everywhere' : 'Log out all of these', () => reloadIf(askToLogOut(search, found)), {
       class: 'danger',
     });
-  const devicesPanel = ({ items, similarUsers }: Devices, nowMs: number): Child => {
+  const devicesPanel = (found: Devices, nowMs: number): Child => {
+    const { items, similarUsers } = found;
     const elsewhere = everywhere === undefined ? 0 : sessionsIn(everywhere.items) - sessionsIn(items);
     const spellings = doubts?.spellings ?? similarUsers;
     const isCertain =
@@ -83,7 +84,7 @@ export function userPage(search: UserSearch): Page {
     return panel(
       'Devices',
       vnode('div', { class: 'notes', role: 'status' }, ...nameNotes(search, spellings)),
-      applications(search, everywhere?.items ?? items),
+      applications(search, everywhere ?? found),
       items.length === 0
         ? vnode('p', {}, whyNoSession(limits, history, historyRefusal === undefined, isCertain))
         : deviceList(items.slice(0, shown), nowMs, (row, name) => reloadIf(askToEndDevice(search, row, items, name))),
@@ -166,9 +167,9 @@ function summary(devices: Devices | undefined, limits: string, nowMs: number): s
 
 /**
  * Links that limit the page to the login records with exactly one prefix, because the same name can be another person under
- * each. Other sessions can only be limited to their database.
+ * each. Other sessions are limited to their database, and to their prefix if the database has several applications.
  */
-function applications(search: UserSearch, items: Devices['items']): Child {
+function applications(search: UserSearch, { items, applications: found }: Devices): Child {
   const chip = (label: string, within: Omit<UserSearch, 'user'>): Child => {
     const isCurrent = describeLimits({ user: '', ...within }) === describeLimits(search);
     return link(
@@ -181,6 +182,13 @@ function applications(search: UserSearch, items: Devices['items']): Child {
   for (const row of items.toSorted((left, right) => placeOf(left).localeCompare(placeOf(right)))) {
     const { db, application } = row;
     chips.set(placeOf(row), chip(placeOf(row), { db: `${db}`, ...(application && { application }) }));
+  }
+  for (const { db, sessionPrefixes } of found) {
+    if (found.filter((other) => other.db === db).length === 1) continue;
+    for (const prefix of sessionPrefixes.filter(Boolean)) {
+      const label = placeOf({ db, application: prefix });
+      if (!chips.has(label)) chips.set(label, chip(label, { db: `${db}`, prefix }));
+    }
   }
   const all = describeLimits(search) !== '' && chip('Show all applications', {});
   return (

@@ -35,13 +35,18 @@ export function askToLogOut(search: UserSearch, found: Devices): Promise<boolean
   const [user, limits] = [quoted(search.user), describeLimits(search)];
   const where = limits || (hasScope ? 'within your token’s scope' : '');
   const isOfSeveral = found.applications.length > 1;
+  const hasPrefixes = (db: number): boolean =>
+    found.applications.some((each) => each.db === db && each.sessionPrefixes.length > 0);
   // An incomplete list may have no row of an application.
-  const guards = found.applications.flatMap(({ db, guards }) => guards.map((application) => ({ db, application })));
+  const places = found.applications.flatMap(({ db, guards, sessionPrefixes }) =>
+    [...guards, ...sessionPrefixes].map((application) => ({ db, application })),
+  );
+  const rows = found.items.filter(({ kind, db }) => kind !== 'session' || !hasPrefixes(db));
   const caution =
     ' The same ID can be a different person in each application. To log out of one, choose it under “Show only”.';
   return confirmDeletion({
     title: `Log out user ${user}${limits === '' ? ' everywhere' : ''}?`,
-    facts: { 'Logged in to': [...new Set([...found.items, ...guards].map(placeOf))].join(', ') },
+    facts: { 'Logged in to': [...new Set([...rows, ...places].map(placeOf))].join(', ') },
     text: `All of this user’s sessions ${where || 'in every database'} will be deleted. ${CANNOT_BE_UNDONE}${isOfSeveral ? caution : ''}`,
     consent: isOfSeveral ? `Log out user ${user} of all these applications` : undefined,
     yes: 'Log out',
