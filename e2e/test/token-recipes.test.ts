@@ -287,11 +287,32 @@ describe("the manual's recipes for Auth.js and tokens", () => {
     });
 
     it('store no secret', async () => {
-      const before = await send<string[]>('KEYS', 'shop:oidc:login:*');
+      const before = await send<string[]>('KEYS', 'shop:oidc-notes:login:*');
       const secret = await recipes.startLogin('idp:otto', { sub: 'otto', sid: 'read', iat: now() });
-      const added = (await send<string[]>('KEYS', 'shop:oidc:login:*')).filter((key) => !before.includes(key));
+      const added = (await send<string[]>('KEYS', 'shop:oidc-notes:login:*')).filter((key) => !before.includes(key));
       assert.equal(added.length, 1);
       assert.ok(!`${added} ${await send('GET', `${added}`)}`.includes(secret));
+    });
+
+    it('count as no user, and leave no row in the history when they expire', async () => {
+      const users = async () => JSON.parse(await cluster.run('count', '--distinct-users', '--json')).users;
+      const [usersBefore, keysBefore] = [await users(), await send<string[]>('KEYS', 'shop:*')];
+      await start('olaf', 'counted');
+      assert.equal(await users(), usersBefore + 1);
+      await logOut({ sub: 'olaf', sid: 'counted' });
+      assert.equal(await users(), usersBefore);
+
+      const notes: { id: string }[] = JSON.parse(await cluster.run('list', '--prefix', 'shop:oidc', '--json')).items;
+      assert.equal(notes.filter(({ id }) => !keysBefore.includes(id)).length, 3);
+      // Changing a note's TTL would count as its use, so these copies have a short one from the start.
+      for (const [at, { id }] of notes.filter(({ id }) => !keysBefore.includes(id)).entries())
+        await send('SESSION.CREATE', id.slice(0, -31) + `${at}`.repeat(31), 'oidc:copy', '1', 'PX', '50');
+      await send('SESSION.CREATE', `shop:login:d${'0'.repeat(31)}`, 'oidc:copy', '{}', 'PX', '500');
+      const rows = async () => JSON.parse(await cluster.run('history', '--user', 'oidc:copy', '--json')).items;
+      await until('the later record has expired', async () =>
+        (await rows()).some(({ application }: { application: string }) => application === 'shop:'),
+      );
+      assert.equal((await rows()).length, 1);
     });
 
     it('end a login whose logout has overtaken it, but none from another session or a later ID token', async () => {
