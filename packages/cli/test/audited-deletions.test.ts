@@ -49,13 +49,13 @@ describe('the audit log of deletions', () => {
     }
     assert.deepEqual(await linesOf(() => redis.call('SESSION.DELUSER', 'ann')), byUser('db=5 deleted=1'));
     assert.deepEqual(await linesOf(() => redis.del('secret:3')), []);
-    assert.deepEqual(await linesOf(() => httpDelete('?user=ann')), byUser('deleted=3'));
-    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web')), byUser('tag="web" total=3'));
-    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web', { 'holdfast-tool': 'cron' })), [
-      'local delete-matching deleted=3 tool="cron"',
-      ...byUser('tag="web" total=3 tool="cron"'),
-    ]);
-    assert.deepEqual(await linesOf(() => run('delete --user ann')), byUser('deleted=3 tool="cli"'));
+    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&allApplications')), byUser('deleted=3'));
+    assert.deepEqual(await linesOf(() => httpDelete('?user=ann&tag=web&allApplications')), byUser('tag="web" total=3'));
+    assert.deepEqual(
+      await linesOf(() => httpDelete('?user=ann&tag=web&allApplications', { 'holdfast-tool': 'cron' })),
+      ['local delete-matching deleted=3 tool="cron"', ...byUser('tag="web" total=3 tool="cron"')],
+    );
+    assert.deepEqual(await linesOf(() => run('delete --all --user ann')), byUser('deleted=3 tool="cli"'));
   });
 
   it("has lines for a tool's deletions by ID and by filter, without an ID or a prefix", async () => {
@@ -82,11 +82,11 @@ describe('the audit log of deletions', () => {
       / delete-by-user user="ann" except=true total=2$/,
     );
     assert.equal(
-      await lastOf(() => run('delete --user ann --tag app')),
+      await lastOf(() => run('delete --all --user ann --tag app')),
       'local delete-by-user user="ann" tag="app" total=0 tool="cli"',
     );
     assert.equal(
-      await lastOf(() => run(`delete --user ann --db 5 --created-before ${time}`)),
+      await lastOf(() => run(`delete --all --user ann --db 5 --created-before ${time}`)),
       `local delete-by-user user="ann" db=5 createdBefore="${time}" total=1 tool="cli"`,
     );
     assert.equal(

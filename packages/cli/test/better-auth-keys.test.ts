@@ -38,7 +38,7 @@ describe('a deletion by user beside the keys of Better Auth', () => {
       for (const key of ['revoked-sessions-before-42', `verification:${newToken()}`, '127.0.0.1|/sign-in', '::1|/ok'])
         await client.store(prefix + key, '1');
     }
-    const { exitCode, stdout, stderr } = await run('delete --user 42');
+    const { exitCode, stdout, stderr } = await run('delete --user 42 --all');
     assert.deepEqual({ exitCode, stdout, stderr }, { exitCode: 0, stdout: '2\n', stderr: '' });
   });
 

@@ -208,7 +208,10 @@ describe('session commands in Redis databases', () => {
       assert.equal(await connections[5].exists(binary), 1);
       const [conditions, count] = [`--user 42 --prefix shop:${flags}`, flags.includes('--db') ? 2 : 3];
       assert.equal((await json(`list ${conditions}`)).items.length, count);
-      assert.deepEqual([await out(`count ${conditions}`), await out(`delete ${conditions}`)], [`${count}`, `${count}`]);
+      assert.deepEqual(
+        [await out(`count ${conditions}`), await out(`delete ${conditions} --all`)],
+        [`${count}`, `${count}`],
+      );
       assert.deepEqual(await connections[5].keys('*'), ['blog:a']);
     }
   });

@@ -78,6 +78,11 @@ async function logOutEverywhere(site: Site): Promise<void> {
     for (const browser of [phone.copy(SESSION, 'remember-me-holdfast'), phone.copy(SESSION), phone, laptop])
       assert.equal(await app.user(browser), null, `a login outlived a deletion by ${field}`);
   }
+  // Both records of this login have the same user.
+  const { name } = accountOf('bob');
+  const browser = await app.addDevice({ name, id: name });
+  await site.deleteByCommand(name, app.instance.settings.PREFIX);
+  assert.equal(await app.user(browser), null, 'a login outlived a deletion by a name that is also its ID');
 }
 
 /** Tenants that the starter cannot see have different names and equal IDs. The limit is one device. */

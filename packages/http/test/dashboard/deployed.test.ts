@@ -165,7 +165,7 @@ describeInBrowser('the dashboard, as it is deployed', (browser) => {
   it('tells applications without a package apart, and logs out only the chosen one', async () => {
     for (const prefix of ['blog:', 'wiki:'])
       await server.node.client().store(prefix + randomBytes(16).toString('hex'), {}, { user: '44' });
-    await open('admin', 'sessions', { user: '44' });
+    await open('app', 'sessions', { user: '44' });
     await click('Log out everywhere');
     await dialog().getByText('blog: in database 0, wiki: in database 0').waitFor();
     await dialog().getByLabel('of all these applications').waitFor();
@@ -175,6 +175,7 @@ describeInBrowser('the dashboard, as it is deployed', (browser) => {
     await confirm();
     await see('1 session deleted.');
     assert.equal(await sessionsOf('44'), 1);
+    assert.doesNotMatch(page.url(), /blog/);
   });
 
   it('leads a helpdesk from a name that only looks right to the user', async () => {

@@ -46,6 +46,7 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
       await page.getByText(/^2 sessions ·/).waitFor();
 
       await page.getByRole('button', { name: 'Log out everywhere' }).click();
+      await page.getByLabel('of all these applications').check();
       await page.locator('dialog').getByRole('button', { name: 'Log out' }).click();
       await page.getByText(`User “${user}” is logged out: 2 sessions deleted.`).waitFor();
       await page.getByText('the user is logged out').waitFor();
@@ -92,6 +93,7 @@ describeInBrowser('the dashboard of a Redis application', (browser) => {
     await listed.getByText(/^2 sessions ·/).waitFor();
     for (const redis of databases) await redis.call('SESSION.SETUSER', 'sess:eve', '');
     await listed.getByRole('button', { name: 'Log out everywhere' }).click();
+    await listed.getByLabel('of all these applications').check();
     await listed.locator('dialog').getByRole('button', { name: 'Log out' }).click();
     await listed.locator('#notice').getByText(hint).waitFor();
     await using page = await search('eve');

@@ -117,6 +117,7 @@ describeInBrowser("the dashboard's pages for users", (browser) => {
       await see(/^3 sessions/);
       await page.getByRole('grid', { name: 'Ended sessions' }).getByText('Firefox on Windows').waitFor();
       await click('Log out everywhere');
+      await page.getByLabel('of all these applications').check();
       await confirm('Log out');
       await page.getByText(`User “${user}” is logged out: 3 sessions deleted.`).waitFor();
       await page.getByRole('grid', { name: 'Ended sessions' }).getByText('Safari on iOS\\u202e').waitFor();
