@@ -79,7 +79,7 @@ async function logOutEverywhere(site: Site): Promise<void> {
       assert.equal(await app.user(browser), null, `a login outlived a deletion by ${field}`);
   }
   // Both records of this login have the same user.
-  const { name } = accountOf('bob');
+  const name = accountOf('bob').id;
   const browser = await app.addDevice({ name, id: name });
   await site.deleteByCommand(name, app.instance.settings.PREFIX);
   assert.equal(await app.user(browser), null, 'a login outlived a deletion by a name that is also its ID');

@@ -16,7 +16,7 @@ import org.springframework.security.web.SecurityFilterChain;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** An ordinary application, which knows nothing of the starter. The account of the name "ann-42" has the ID 42. */
+/** An ordinary application, which knows nothing of the starter. The names "ann-42" and "42" have the ID 42. */
 @SpringBootApplication
 @RestController
 public class Plain {
@@ -26,7 +26,7 @@ public class Plain {
     }
 
     public Long getId() {
-      return Long.valueOf(getUsername().split("-")[1]);
+      return Long.valueOf(getUsername().split("-")[getUsername().contains("-") ? 1 : 0]);
     }
 
     public String getTenant() {
@@ -41,7 +41,7 @@ public class Plain {
   @Bean
   UserDetailsService users() {
     return name -> {
-      if (!name.matches("[a-z]+-\\d+")) throw new UsernameNotFoundException(name);
+      if (!name.matches("([a-z]+-)?\\d+")) throw new UsernameNotFoundException(name);
       return new Account(name);
     };
   }

@@ -68,8 +68,9 @@ final class Records {
       var details = new HashMap<String, Object>(Map.of("agent", agent, "address", address));
       for (var other : entries) if (other != entry) details.put(DeviceList.TWIN, prefixOf(other.owner()));
       // If her name is also her ID, `holdfast delete --user` finds both records, and must take them for one person's.
-      var alike = entries.stream().map(Entry::owner).filter(owner -> owner.user().equals(entry.owner().user())).toList();
-      if (alike.size() > 1) details.put("guards", alike.stream().map(one -> properties.prefix() + one.scope()).toList());
+      var guards = entries.stream().map(Entry::owner).filter(owner -> owner.user().equals(entry.owner().user()))
+          .map(owner -> properties.prefix() + owner.scope()).toList();
+      if (guards.size() > 1) details.put("guards", guards);
       var value = JsonWriter.standard().writeToString(details);
       if (entries.size() > 1) value = DeviceList.ID_FIELD + entry.id() + "\"," + value.substring(1);
       var words = wordsOf(entry, value, "PX", "" + msOf(ttlS), "AGENT", agent);
