@@ -5,7 +5,7 @@ import { isRecorded, type RecordName, requireCallers } from './callers.ts';
 import { renameRecord } from './create.ts';
 import { failAsRead, isNoLogin, LoginFailure } from './failures.ts';
 import { isListed, type LoginRecord, type Row, rowsOf } from './rows.ts';
-import { deleteUserKeys, listUserKeys, type Reason } from './user-keys.ts';
+import { deleteUserKeys, listUserKeys, type Reason, type Revocation, revokeKeys } from './user-keys.ts';
 
 /** A user's records under some prefixes, and the records of the request that asks about them. */
 export interface Devices {
@@ -14,7 +14,7 @@ export interface Devices {
   readonly callers: readonly RecordName[];
 }
 
-type Deletion = Scope & { readonly user: string; readonly exceptId: string | null };
+type Deletion = Omit<Revocation, 'type' | 'requiredIds'>;
 
 const idsOf = (records: readonly RecordName[]): string[] => records.map(({ id }) => id);
 
@@ -42,7 +42,7 @@ export async function endDevice(
   // Unlike a transaction, a deletion by user is accepted while disks are full, and gives the history its cause.
   const deletionOf = ({ id }: LoginRecord): Deletion => {
     const { db, key } = locate(id);
-    return { user, db: db ?? 0, prefix: key, exceptId: null };
+    return { user, db: db ?? 0, prefix: key, exceptId: null, candidateIds: [id] };
   };
   /** The caller's own records go last, and one at a time, because every other deletion requires them. */
   const end = async (records: readonly LoginRecord[]): Promise<number> => {
@@ -120,14 +120,18 @@ class Steps {
   /** Runs the deletions concurrently, so that they share a round of the log. */
   async delete(deletions: readonly Deletion[], requiredIds: readonly string[]): Promise<number> {
     const results = await Promise.allSettled(
-      deletions.map((each) =>
-        deleteUserKeys(this.#requester, { type: 'revoke-keys', ...each, requiredIds }, this.#reason),
-      ),
+      deletions.map((each) => this.#run({ type: 'revoke-keys', ...each, requiredIds })),
     );
     const deleted = results.reduce((sum, each) => sum + (each.status === 'fulfilled' ? each.value : 0), 0);
     this.#written += deleted;
     const errors = results.flatMap((each) => (each.status === 'rejected' ? [each.reason] : []));
     return errors.length > 0 ? this.#fail(errors) : deleted;
+  }
+
+  /** A deletion that names its record need not search for unindexed ones. */
+  async #run(command: Revocation): Promise<number> {
+    if (command.candidateIds === undefined) return deleteUserKeys(this.#requester, command, this.#reason);
+    return (await revokeKeys(this.#requester, command, this.#reason)).deleted;
   }
 
   #fail(errors: readonly unknown[]): never {

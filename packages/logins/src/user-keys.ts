@@ -1,18 +1,16 @@
 /** Lists and deletes a user's keys within one database and prefix. */
-import type { RequestOptions } from '@holdfast/client';
-import { Requester } from '@holdfast/frontend';
+import { Threshold } from '@holdfast/base';
+import type { Requester } from '@holdfast/frontend';
 import {
   type Answers,
   filtersOfScope,
   isInScope,
   isRequestError,
-  isWrite,
   type ListFilter,
   type ListItem,
   limits,
-  type Operation,
   prefixOf,
-  type Request,
+  RequestError,
   type RequestOf,
   type Scope,
 } from '@holdfast/protocol';
@@ -23,9 +21,24 @@ import { closeTransition } from './transitions.ts';
 const LISTED_MAX = 100_000;
 const LISTED_VALUE_BYTES_MAX = 16 * 1_048_576;
 
+/** With the kept keys, a page still fits into one command. */
+const pageItems = new Threshold('redis.endingPageItems', limits.idsPerCommandMax - limits.txnOperationsMax - 1, [1, 2]);
+const passesMax = new Threshold('redis.endingPasses', 20, [1, 2]);
+const OUTRUN = 'the deletion is incomplete, because the user kept getting new login records: repeat the command';
+
 export interface Reason {
   readonly reason: string | undefined;
 }
+
+export type Revocation = RequestOf<'revoke-keys'>;
+
+/** Lists and deletes a user's keys once, and counts them as it goes. Resolves to whether it has found any. */
+type Pass = (
+  requester: Requester,
+  command: Revocation,
+  reason: Reason,
+  count: (keys: number) => void,
+) => Promise<boolean>;
 
 /**
  * Filters that together match the user's keys in the scope, without a scan of other prefixes. With a prefix, the second one
@@ -65,74 +78,81 @@ export async function listUserKeys(
   return [...found.values()];
 }
 
-/** Resolves to the number of keys deleted. */
-export async function deleteUserKeys(
-  requester: Requester,
-  command: RequestOf<'revoke-keys'>,
-  reason: Reason,
-): Promise<number> {
+/**
+ * Deletes the keys that the user's index lists, and those that the command names as candidates.
+ * @throws {LoginFailure} if a required key is gone
+ */
+export function revokeKeys(requester: Requester, command: Revocation, reason: Reason): Promise<Answers['revoke-keys']> {
+  return requester.execute<'revoke-keys'>(command, reason).catch((error: unknown) => {
+    throw isRequestError(error) && error.code === 'NOT_FOUND' ? new LoginFailure('no-login') : error;
+  });
+}
+
+/** Also deletes the keys that the user's index lacks. Resolves to the number of keys deleted. */
+export async function deleteUserKeys(requester: Requester, command: Revocation, reason: Reason): Promise<number> {
   const [, applicationPrefix] = /^(.*)login:$/s.exec(command.prefix) ?? [];
   const closed =
     applicationPrefix === undefined ? undefined : closeTransition(requester, prefixOf(command.db) + applicationPrefix);
-  const { deleted, left } = await requester.execute<'revoke-keys'>(command, reason).catch(failIfNoLogin);
+  const indexed = await revokeKeys(requester, command, reason);
   await closed;
-  return left === 0 ? deleted : deleteUnindexed(requester, command, reason, deleted);
-}
-
-function failIfNoLogin(error: unknown): never {
-  throw isRequestError(error) && error.code === 'NOT_FOUND' ? new LoginFailure('no-login') : error;
-}
-
-/** Reads the required keys before each write, so that it deletes only keys that it has listed while those existed. */
-class RequiringRequester extends Requester {
-  readonly #requester: Requester;
-  readonly #requiredIds: readonly string[];
-
-  constructor(requester: Requester, requiredIds: readonly string[]) {
-    super(requester.service, requester.principal);
-    this.#requester = requester;
-    this.#requiredIds = requiredIds;
-  }
-
-  override async execute<O extends Operation>(
-    request: Extract<Request, { type: O }>,
-    options?: RequestOptions,
-  ): Promise<Answers[O]> {
-    const found = isWrite(request) ? await Promise.all(this.#requiredIds.map((id) => this.#requester.meta(id))) : [];
-    if (found.includes(undefined)) throw new LoginFailure('no-login');
-    return this.#requester.execute(request, options);
-  }
-}
-
-/** Deletes the keys of a user who has more than the index lists, and adds their number to that of the `indexed` ones. */
-async function deleteUnindexed(
-  requester: Requester,
-  { user, db, prefix, exceptId, requiredIds = [] }: RequestOf<'revoke-keys'>,
-  reason: Reason,
-  indexed: number,
-): Promise<number> {
-  const scope = { db, prefix };
-  // Without an exception, the prefix names a record that was listed before the command, and that may be a required one.
-  const keptIds = exceptId === null ? [] : requiredIds;
-  const deleter = new RequiringRequester(requester, keptIds);
-  let deleted = indexed;
-  const deleteAt = async (filter: ListFilter): Promise<void> => {
-    const isExact = exceptId === null && filter.prefix !== undefined;
-    const except = (id: string): boolean => id === exceptId || keptIds.includes(id) || !isInScope(scope, id);
-    deleted += await deleter.deleteMatching(filter, isExact ? reason : { ...reason, except });
+  let { deleted } = indexed;
+  if (indexed.left === 0) return deleted;
+  const count = (keys: number): void => {
+    deleted += keys;
   };
-  const [text = { user }, binary] = filtersOf(user, scope);
-  const hasBinaryKeys = async (): Promise<boolean> =>
-    binary !== undefined && (await requester.list(binary, { limit: 1 })).items.length > 0;
+  const runPass = command.requiredIds === undefined ? deleteMatching : revokeListed;
   try {
-    const hadBinaryKeys = await hasBinaryKeys();
-    await deleteAt(text);
-    if (binary === undefined || !(hadBinaryKeys || (await hasBinaryKeys()))) return deleted;
-    await deleteAt(binary);
-    // A binary key may have been renamed to a text meanwhile.
-    await deleteAt({ user });
-    return deleted;
+    // Until its deletion, a login can create records that the list lacks, so the last pass must find nothing.
+    for (let pass = 1; !passesMax.isExceededBy(pass); pass += 1) {
+      if (!(await runPass(requester, command, reason, count)) || applicationPrefix === undefined) return deleted;
+    }
+    throw new RequestError({ code: 'CONFLICT', id: '', currentRevision: null, problem: OUTRUN });
   } catch (error) {
     throw isNoLogin(error) ? error : new LoginFailure('unfinished', error, deleted);
   }
 }
+
+/** Repeats the command with each page of the user's keys, so that every deletion has its conditions. */
+const revokeListed: Pass = async (requester, command, reason, count) => {
+  const kept = command.exceptId === null ? [] : [command.exceptId, ...(command.requiredIds ?? [])];
+  let hasFound = false;
+  for (const filter of filtersOf(command.user, command)) {
+    let cursor: string | null = null;
+    do {
+      // A page has room for more than the kept keys, so a list without others is one page, which shows a single moment.
+      const limit = pageItems.value + kept.length;
+      const page: Answers['list'] = await requester.list(filter, { limit, cursor });
+      const candidateIds = page.items.map(({ id }) => id).filter((id) => !kept.includes(id) && isInScope(command, id));
+      if (candidateIds.length > 0) {
+        hasFound = true;
+        pageItems.isReachedBy(candidateIds.length);
+        count((await revokeKeys(requester, { ...command, candidateIds }, reason)).deleted);
+      }
+      ({ cursor } = page);
+    } while (cursor !== null);
+  }
+  return hasFound;
+};
+
+/** Deletes by ID, without conditions. Unlike candidates, that works before state machine version 11. */
+const deleteMatching: Pass = async (requester, { user, db, prefix, exceptId }, reason, count) => {
+  const scope = { db, prefix };
+  let hasFound = false;
+  const deleteAt = async (filter: ListFilter): Promise<void> => {
+    const isExact = exceptId === null && filter.prefix !== undefined;
+    const except = (id: string): boolean => id === exceptId || !isInScope(scope, id);
+    const deleted = await requester.deleteMatching(filter, isExact ? reason : { ...reason, except });
+    hasFound ||= deleted > 0;
+    count(deleted);
+  };
+  const [text = { user }, binary] = filtersOf(user, scope);
+  const hasBinaryKeys = async (): Promise<boolean> =>
+    binary !== undefined && (await requester.list(binary, { limit: 1 })).items.length > 0;
+  const hadBinaryKeys = await hasBinaryKeys();
+  await deleteAt(text);
+  if (binary === undefined || !(hadBinaryKeys || (await hasBinaryKeys()))) return hasFound;
+  await deleteAt(binary);
+  // A binary key may have been renamed to a text meanwhile.
+  await deleteAt({ user });
+  return hasFound;
+};

@@ -123,9 +123,13 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       db,
       prefix: fc.string(),
       exceptId: fc.option(id),
-      requiredIds: fc.option(fc.array(id, { maxLength: 3 })),
+      lists: fc.array(fc.array(id, { maxLength: 3 }), { maxLength: 2 }),
     })
-    .map(({ requiredIds, ...rest }) => (requiredIds === null ? rest : { ...rest, requiredIds })),
+    .map(({ lists: [requiredIds, candidateIds], ...rest }) => ({
+      ...rest,
+      ...(requiredIds && { requiredIds }),
+      ...(candidateIds && { candidateIds }),
+    })),
   fc.record({ type: fc.constant('set-tags' as const), id, tags, ifRevision: fc.nat() }),
   fc.record({ type: fc.constant('set-user' as const), id, user: fc.option(id), userLimit }),
   fc.record({

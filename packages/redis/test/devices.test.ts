@@ -1,8 +1,9 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { withThresholds } from '@holdfast/base';
 import { Requester } from '@holdfast/frontend';
-import { limits, type Request, RequestError } from '@holdfast/protocol';
+import { isWrite, limits, type Request, RequestError } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 
 type Row = [id: string, kind: string, state: string, isCurrent: number, count: number, ...rest: unknown[]];
@@ -148,6 +149,73 @@ describe('the commands on devices', () => {
     });
     await assert.rejects(endOthers(...as('d3')), /NOLOGIN/);
     assert.deepEqual(await left(), ['d4']);
+  });
+
+  describe('for a user whose index is full of other keys', () => {
+    const others = Array.from({ length: limits.sessionsPerUserMax }, (_, at) => `other:${at}`);
+    const fillIndex = () =>
+      Promise.all(others.map((one) => redis.call('SESSION.CREATE', one, 'ann', '', 'PX', 60_000)));
+    /** Runs `step` just before the first write that names this record. */
+    const beforeDeletionOf = (name: string, step: () => Promise<unknown>) => {
+      const [{ execute }, named] = [Requester.prototype, key(name)];
+      mock.method(
+        Requester.prototype,
+        'execute',
+        async function (this: Requester, ...args: Parameters<typeof execute>) {
+          const { prefix: _prefix, ...request } = { prefix: '', ...args[0] };
+          if (isWrite(args[0]) && JSON.stringify(request).includes(named)) {
+            mock.restoreAll();
+            await step();
+          }
+          return execute.apply(this, args);
+        },
+      );
+    };
+    beforeEach(async () => {
+      await server.node.client().deleteByUser('ann');
+      await fillIndex();
+      await createAll('d1', 'd2', 'd3');
+    });
+    after(() => server.node.client().deleteByUser('ann'));
+    const lastCause = async () => (await server.node.client().endedSessions('ann', { prefix })).items[0]?.cause;
+
+    it('end one device, or the others in several pages, with their causes', async () => {
+      assert.deepEqual([await endDevice('d3', ...as('d1')), await lastCause()], [1, 'revoked-one']);
+      await createAll('k1', 'k2', 'k3', 'k4', 'i1');
+      const count = await withThresholds({ 'redis.endingPageItems': 2 }, () => endOthers(...as('d1'), ...as('i1')));
+      assert.deepEqual([count, await left(), await lastCause()], [5, ['d1', 'i1'], 'revoked-others']);
+      assert.deepEqual([await endDevice('d1', ...as('d1')), await left()], [1, ['i1']]);
+      assert.equal(await redis.exists(...others), others.length);
+    });
+
+    for (const [name, end] of Object.entries({
+      'one device': () => endDevice('d2', ...as('d1')),
+      'the others': () => endOthers(...as('d1')),
+    })) {
+      it(`do not end ${name} for a caller that ends just before the deletion`, async () => {
+        beforeDeletionOf('d2', () => other.call('SESSION.ENDDEVICE', 'ann', id('d1'), 'PREFIX', prefix, ...as('d2')));
+        await assert.rejects(end(), /NOLOGIN/);
+        assert.deepEqual(await left(), ['d2', 'd3']);
+      });
+    }
+
+    it('end a token that a device creates just before its deletion', async () => {
+      const createToken = (name: string) =>
+        other.call('SESSION.CREATE', key('k1'), 'ann', '', 'PX', 60_000, ...as(name));
+      beforeDeletionOf('d2', () => createToken('d2'));
+      assert.deepEqual([await endOthers(...as('d1')), await left()], [3, ['d1']]);
+      beforeDeletionOf('d1', () => createToken('d1'));
+      assert.deepEqual([await redis.call('SESSION.DELUSER', 'ann', 'PREFIX', prefix), await left()], [2, []]);
+    });
+
+    it('end a device that moves just before its deletion, or say that they have not', async () => {
+      beforeDeletionOf('d2', () => other.call('SESSION.RENAME', key('d2'), key('d4'), 'ann'));
+      assert.deepEqual([await endOthers(...as('d1')), await left()], [2, ['d1']]);
+      await createAll('d2', 'd3');
+      beforeDeletionOf('d2', () => other.call('SESSION.RENAME', key('d2'), key('d4'), 'ann'));
+      const ending = withThresholds({ 'redis.endingPasses': 1 }, () => endOthers(...as('d1')));
+      await assert.rejects(ending, /repeat the command/);
+    });
   });
 
   it("do nothing for a caller whose record is gone, or is another user's", async () => {

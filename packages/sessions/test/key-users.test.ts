@@ -7,9 +7,10 @@ import {
   prefixOf,
   type RequestOf,
   saveCommand,
+  sinceVersion,
   type UserLimit,
 } from '@holdfast/protocol';
-import { audit, type Driven, scopedWrite } from './harness.ts';
+import { audit, type Driven, openAtVersion, scopedWrite } from './harness.ts';
 import { canCreate, effects, HOUR_MS, set, setPolicy, withPolicy } from './policy-harness.ts';
 import { backUp } from './restore-harness.ts';
 
@@ -44,6 +45,25 @@ async function restoredAfter(command: Command, ids: readonly string[]): Promise<
   node.done(2, { type: 'restore-commit', restoreId: 'r', chunks: chunks.length });
   return existing(node, ...ids);
 }
+
+describe('the candidates of revoke-keys', () => {
+  it("are deleted beyond the index, but only if they are the user's, match, and are not kept", async () => {
+    const node = await openAtVersion(sinceVersion.requiredIds);
+    for (let at = 0; at < limits.sessionsPerUserMax; at += 1) node.done(1, set(`other:${at}`, { user: 'ann' }));
+    for (const id of ['a:own', 'a:1', 'a:2', 'a:x:1', 'b:1']) node.done(1, set(id, { user: 'ann' }));
+    node.done(1, set('a:bob', { user: 'bob' }));
+    const candidateIds = ['a:own', 'a:1', 'a:1', 'a:x:1', 'b:1', 'a:bob', 'a:absent'];
+    const ending = (...requiredIds: string[]) =>
+      revokeKeys({ prefix: 'a:', exceptId: 'a:own', requiredIds, candidateIds });
+    node.applyAll(2, [ending('a:absent')]);
+    assert.deepEqual(existing(node, 'a:1', 'a:x:1'), ['a:1', 'a:x:1']);
+    node.done(2, scopedWrite('a:x:', ending()));
+    assert.deepEqual(existing(node, 'a:1', 'a:x:1'), ['a:1']);
+    assert.equal((node.done(2, ending('a:own')) as { deleted: number }).deleted, 1);
+    assert.deepEqual(existing(node, 'a:own', 'a:1', 'a:2', 'b:1', 'a:bob'), ['a:own', 'a:2', 'b:1', 'a:bob']);
+    await audit(node.machine);
+  });
+});
 
 describe("a key's user", () => {
   it('is set without a change to the data or the expiry, and can be cleared', async () => {

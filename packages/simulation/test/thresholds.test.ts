@@ -98,6 +98,8 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.loginSafeMs': { workload: 'policies', nodes: 1 },
   'redis.loginAddressIntervalMs': { workload: 'policies', nodes: 1 },
   'redis.loginBackgroundJobsMax': { workload: 'policies', nodes: 1 },
+  'redis.endingPageItems': { workload: 'policies', nodes: 1 },
+  'redis.endingPasses': { workload: 'policies', nodes: 1 },
   'redis.loginEvictionAttempts': { workload: 'policies', nodes: 1 },
   'redis.loginNonDevicesMax': { workload: 'policies', nodes: 1 },
   'redis.loginEvictionsPerWrite': { workload: 'policies', nodes: 1 },
@@ -156,6 +158,8 @@ const FIRST_SEEDS: Readonly<Record<string, number>> = {
   'redis.reservedTurnMs': 7,
   'frontend.defaultTimeoutMs': 3,
   'redis.loginLimitAttempts': 3,
+  'redis.endingPageItems': 3,
+  'redis.endingPasses': 3,
   'sessions.historyPeriodsMax': 4,
   'replica.readsAwaitingTimeMax': 8,
 };

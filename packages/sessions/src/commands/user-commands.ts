@@ -116,12 +116,15 @@ export function runRevokeSessions(context: Context, { user, prefix }: RequestOf<
 }
 
 export function runRevokeKeys(context: Context, command: RequestOf<'revoke-keys'>): Reply {
-  const { scope } = context;
-  const missing = command.requiredIds?.find((id) => (scope && !isInScope(scope, id)) || !peekLive(context, id));
+  const { changes, scope } = context;
+  const isVisible = (id: string): boolean => scope === undefined || isInScope(scope, id);
+  const missing = command.requiredIds?.find((id) => !isVisible(id) || !peekLive(context, id));
   if (missing !== undefined) return notFound(missing);
   const { ids, untracked } = sessionsOf(context, command.user);
   const kept = command.exceptId === null ? [] : [command.exceptId, ...(command.requiredIds ?? [])];
-  const matching = ids.filter((id) => !kept.includes(id) && isInScope(command, id));
+  const isOwn = (id: string): boolean => isVisible(id) && changes.peek(id, hashId(id))?.user === command.user;
+  const known = new Set([...ids, ...(command.candidateIds ?? []).filter(isOwn)]);
+  const matching = [...known].filter((id) => !kept.includes(id) && isInScope(command, id));
   const causeOf = causeOfRevocation(prefixOf(command.db) + command.prefix, command.exceptId);
   const { deleted } = removeByIds({ ...context, isAtomic: true }, matching, causeOf);
   return done('revoke-keys', { deleted, left: untracked });

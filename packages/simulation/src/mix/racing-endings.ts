@@ -2,8 +2,10 @@
  * Three devices of one user, which end each other and create tokens at the same time. Each of these commands can send several writes.
  * The model checks those in the log, and this file checks what the replies promise together.
  */
+import { limits } from '@holdfast/protocol';
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
+import { CROWDED_USER_PREFIX } from '../model/deletions.ts';
 import type { Words } from '../model/redis-units.ts';
 import type { Resp } from '../redis/resp-client.ts';
 import { connectRedis } from '../redis/simulated-socket.ts';
@@ -12,24 +14,34 @@ import type { CallerPorts } from './caller.ts';
 
 const INVARIANT = 'an ended login does nothing';
 const PAUSE_MS_MAX = 10;
+/** The share of races whose user has more keys than the index lists. Each of those takes a thousand writes. */
+const CROWDED_SHARE = 0.1;
 
 /** @param application the prefix of the keys, which no other caller may use */
 export async function raceEndings({ world, inputs, machines, token }: CallerPorts, application: string): Promise<void> {
   const { random } = inputs;
-  const [user, prefix] = [inputs.user(), `${application}login:`];
+  const isCrowded = random.chance(CROWDED_SHARE);
+  const [user, prefix] = [isCrowded ? CROWDED_USER_PREFIX + inputs.serial() : inputs.user(), `${application}login:`];
   const newKey = (letter: string): string => prefix + letter + inputs.serial().padStart(31, '0');
-  const send = async (...words: Words): Promise<Resp> => {
+  const pipeline = async (commands: readonly Words[]): Promise<Resp[]> => {
     const client = connectRedis(world.proxies.route(chooseMachine(machines, random), false, undefined));
     await client.send('AUTH', token);
     await world.scheduler.sleep(random.between(0, random.pick([0, PAUSE_MS_MAX])));
-    const reply = client.isOpen ? await client.send(...words) : undefined;
+    const replies = client.isOpen ? await Promise.all(commands.map((words) => client.send(...words))) : [];
     client.end();
-    return reply;
+    return replies;
   };
+  const send = async (...words: Words): Promise<Resp> => (await pipeline([words]))[0];
   const create = (key: string, ...options: Words) => send('session.create', key, user, '{}', 'PX', '60000', ...options);
   const as = (key: string): Words => ['PREFIX', prefix, 'CALLER', key, user];
   const exists = (key: string): boolean => world.model.history.at().get(key) !== undefined;
   const [owner, thief, third] = [newKey('d'), newKey('d'), newKey('d')];
+  if (isCrowded) {
+    // The index keeps other keys, which no ending deletes, or tokens, which the first step deletes.
+    const crowd = random.pick([`${application}other:`, `${application}other:`, `${prefix}k`]);
+    const keys = Array.from({ length: limits.sessionsPerUserMax }, (_, at) => crowd + `f${at}`.padStart(31, 'f'));
+    await pipeline(keys.map((key) => ['session.create', key, user, '{}', 'PX', '10000']));
+  }
   const created = await Promise.all([owner, thief, third].map((key) => create(key)));
   if (created.some((reply) => reply !== 'OK')) return;
 

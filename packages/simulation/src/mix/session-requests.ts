@@ -155,7 +155,10 @@ export const sessionRequests: { readonly [T in SessionOperation]: Draw<T> } = {
   'revoke-keys': (inputs) => ({
     ...{ type: 'revoke-keys', user: inputs.user(), db: Number(inputs.random.chance(0.2)), prefix: prefix(inputs) },
     exceptId: inputs.option() ? live(inputs) : null,
-    requiredIds: inputs.option() ? inputs.some(0, 2, () => live(inputs)) : undefined,
+    ...(inputs.option() && {
+      requiredIds: inputs.some(0, 2, () => live(inputs)),
+      candidateIds: inputs.option() ? inputs.some(0, 2, () => live(inputs)) : undefined,
+    }),
   }),
   'set-user'(inputs) {
     const id = live(inputs);

@@ -13,6 +13,9 @@ import { isWithin, type Session } from './history.ts';
 import type { Unit } from './redis-units.ts';
 import { userWriteOf } from './user-commands.ts';
 
+/** Begins the names of the users whose index may have overflowed. It can lack sessions even after most have ended. */
+export const CROWDED_USER_PREFIX = 'crowded-';
+
 export type Deletion =
   | { readonly id: string }
   /** Deletes a user's sessions, or everyone's (FLUSHDB, FLUSHALL) if `user` is absent. */

@@ -21,7 +21,7 @@ import { Violation } from '../invariants/violation.ts';
 import { isRefusal, type Resp } from '../redis/resp-client.ts';
 import { Actors } from './actors.ts';
 import { matches, show } from './compare.ts';
-import { type Deletion, idsNamedBy, isLogin, possiblyByUser } from './deletions.ts';
+import { CROWDED_USER_PREFIX, type Deletion, idsNamedBy, isLogin, possiblyByUser } from './deletions.ts';
 import { causeInEffects, causeOfRevocation, Endings } from './endings.ts';
 import { History, isWithin, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit, requestIdOf } from './ledger.ts';
@@ -306,6 +306,7 @@ export class Model {
   #mayMissSessions(command: ClientCommand | RefreshCommand, { revision }: Step): boolean {
     if (command.type !== 'delete-by-user' && command.type !== 'revoke-sessions' && command.type !== 'revoke-keys')
       return false;
+    if (command.user.startsWith(CROWDED_USER_PREFIX)) return true;
     const inEveryScope = new Write(this.#history.at(), revision);
     inEveryScope.run({ type: 'delete-by-user', user: command.user });
     return inEveryScope.changes.size > limits.sessionsPerUserMax;

@@ -166,7 +166,9 @@ export const redisBugs: readonly PlantedBug[] = [
     name: 'an ending checks its caller only beforehand',
     source: "the caller's record can end between a read and the deletion",
     breaks: 'a thief who has been logged out ends the device that did it',
-    patches: [{ file: 'packages/logins/src/devices.ts', find: '...each, requiredIds }', replace: '...each }' }],
+    patches: [
+      { file: 'packages/logins/src/devices.ts', find: '...each, requiredIds }', replace: '...each, requiredIds: [] }' },
+    ],
     options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
     foundBy: ['an ended login does nothing'],
   },

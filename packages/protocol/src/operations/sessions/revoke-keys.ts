@@ -1,4 +1,5 @@
 import { integer, type Part, request, text, textOrNull, texts, trailing } from '../../bytes/parts.ts';
+import { invalid } from '../../errors.ts';
 import { prefixOf } from '../../keys/key-ids.ts';
 import { DEVICE_ID_LENGTH, loginKeyOf } from '../../keys/login-records.ts';
 import { checkHowMany, checkId, checkText } from '../../limits/check-values.ts';
@@ -20,10 +21,15 @@ export interface RevokeKeysCommand extends Scope {
    * `exceptId`, they are kept too.
    */
   readonly requiredIds?: readonly string[] | undefined;
+  /**
+   * Sessions that the user's index may lack. Each is treated like an indexed one, if it has this user. The encoding needs
+   * `requiredIds` before them.
+   */
+  readonly candidateIds?: readonly string[] | undefined;
 }
 
 const trailingIds = trailing(texts);
-const requiredIds: Part<readonly string[] | undefined> = {
+const newerIds: Part<readonly string[] | undefined> = {
   write: trailingIds.write,
   read: (from, name) => (decodesVersion(sinceVersion.requiredIds) ? trailingIds.read(from, name) : undefined),
 };
@@ -47,9 +53,10 @@ export const revokeKeys = write({
     db: integer,
     prefix: text,
     exceptId: textOrNull,
-    requiredIds,
+    requiredIds: newerIds,
+    candidateIds: newerIds,
   }),
-  check({ user, db, prefix, exceptId, requiredIds }) {
+  check({ user, db, prefix, exceptId, requiredIds, candidateIds }) {
     checkText(user, 'the user', limits.userBytesMax);
     // To end one device, the prefix is a whole key, which may exceed the limit of prefixes by the device's ID.
     const start = requiredIds && loginKeyOf(prefix) ? prefix.slice(0, -DEVICE_ID_LENGTH) : prefix;
@@ -57,7 +64,10 @@ export const revokeKeys = write({
     if (exceptId !== null) checkId(exceptId);
     if (requiredIds?.length)
       checkHowMany(requiredIds.length, 'the list of required sessions', 'id', limits.txnOperationsMax);
-    for (const id of requiredIds ?? []) checkId(id);
+    if (candidateIds !== undefined && requiredIds === undefined)
+      throw invalid('the candidates need a list of required sessions', 'give an empty one');
+    if (candidateIds?.length) checkHowMany(candidateIds.length, 'the list of candidates', 'id');
+    for (const id of [...(requiredIds ?? []), ...(candidateIds ?? [])]) checkId(id);
   },
   answer: revokeSessions.answer,
 });
