@@ -41,6 +41,7 @@ export type CaseName =
   | 'impersonated-transition'
   | 'impersonation-address'
   | 'refused-impersonation'
+  | 'refused-target'
   | 'abandoned-impersonation'
   | 'header-text'
   | 'round-trips'
@@ -140,6 +141,8 @@ export interface Framework {
   readonly isCluster?: boolean;
   /** A hook ends the other logins with `SESSION.DELUSER` when a new password is saved, before the request renews its own. */
   readonly endsAtSavedPassword?: boolean;
+  /** The administrator's "remember me" cookie outlasts the refusal of her impersonation, and logs her in again. */
+  readonly remembersAfterRefusal?: boolean;
   /** For each case that does not apply, the reason. */
   readonly notApplicable?: Readonly<Partial<Record<CaseName, string>>>;
   /** The cases of rules that the package does not follow yet. Its page in the manual says what is missing. */

@@ -92,6 +92,15 @@ class SocketLoginTest(TestCase):
         with self.app.app_context():
             logins.end_all_devices(name)
 
+    def test_a_socket_from_an_impersonation_does_not_end_the_administrator_who_has_returned(self):
+        self.app.add_url_rule("/become/<name>", "become", lambda name: str(login_user(Account(name))))
+        for path in ("/login", "/become/bob"):
+            self.browser.get(path)
+        socket = self.connect()
+        self.assertEqual(self.emit(socket), "bob")
+        self.browser.get("/become/ann")
+        self.assertEqual((self.emit(socket), self.browser.get("/").text), ("nobody", "ann"))
+
     def test_an_ended_login_cannot_log_in_again(self):
         for name in ("ann", "bob"):
             self.browser.get("/login")

@@ -29,6 +29,28 @@ export async function refusalEndsLaterRecords(site: Site): Promise<void> {
   await site.assertIn(laptop, ann, "a refused impersonation ended its target's own device");
 }
 
+/** A record that no browser can present would stay in the administrator's list, and count toward her limit. */
+export async function refusalLeavesNoDeadDevice(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [admin, ann] = [await first.register('admin'), await first.register()];
+  await first.addDevice(admin);
+  const keys = await site.keys(admin);
+  const refusedAfter = async (query: Record<string, string>): Promise<string | null> => {
+    const desk = await first.addDevice(admin, query);
+    await first.call(desk, `impersonate/${ann.name}`);
+    await site.deleteUser(ann);
+    assert.notEqual(await second.user(desk), ann.name, 'an impersonation outlived its target');
+    return first.user(desk);
+  };
+  assert.equal(await refusedAfter({}), null);
+  assert.deepEqual(await site.keys(admin), keys, "a refused impersonation left its administrator's record");
+  if (site.framework.cookies.login === undefined) return;
+  const user = await refusedAfter({ remember: '1' });
+  assert.equal(user, site.framework.remembersAfterRefusal ? admin.name : null);
+  const count = (await site.keys(admin)).length - keys.length;
+  assert.equal(count, user === null ? 0 : 1, "a remembered administrator's record and login differ");
+}
+
 /** The cart stands for the administrator's ID, which a hand-written way back would log in again without any record. */
 export async function abandonedSessionIsEmptied(site: Site): Promise<void> {
   const [first, second] = await site.pair();

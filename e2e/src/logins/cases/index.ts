@@ -60,6 +60,7 @@ const cases: Readonly<Record<CaseName, Case>> = {
   'impersonated-transition': { run: differences.impersonationSparesEarlierLogins, isSlow: true },
   'impersonation-address': { run: impersonations.onlyTheLastRecordGetsAddresses, needs: 'tap' },
   'refused-impersonation': { run: impersonations.refusalEndsLaterRecords, isSlow: true },
+  'refused-target': { run: impersonations.refusalLeavesNoDeadDevice },
   'abandoned-impersonation': { run: impersonations.abandonedSessionIsEmptied },
   'header-text': { run: differences.headersAreUtf8, isSlow: true },
   'two-applications': { run: devices.twoApplications },

@@ -71,6 +71,15 @@ export async function impersonationAcrossScopes(site: Site): Promise<void> {
   }
   for (const device of devices) assert.equal(await app.user(device), ann.name, 'an impersonation evicted a device');
 
+  // Only the second route logs the administrator out of her own scope.
+  for (const [route, remaining] of Object.entries({ start: admin.name, masquerade: null })) {
+    const desk = await logInAdmin(app, admin);
+    await app.call(desk, `${route}/${ann.name}`);
+    await site.redis.call('SESSION.DELUSER', ann.id, 'PREFIX', `${app.instance.settings.PREFIX}login:`);
+    assert.deepEqual(await usersOf(app, desk), [remaining, null], `/${route} outlived its target`);
+    assert.equal(await deleteAdmin(site, app, admin), remaining ? 1 : 0, `the administrator's records after /${route}`);
+  }
+
   const desk = await logInAdmin(app, admin);
   const keys = await site.keys(admin, adminPrefix(app));
   await app.call(desk, `masquerade/${ann.name}`);

@@ -231,6 +231,7 @@ function frameworkOf(variant: Variant): Framework {
       ];
     },
     cookies: { session: 'SESSION', login: 'remember-me-holdfast' },
+    remembersAfterRefusal: true,
     requests: {
       login: (browser, origin, username, { password = '', remember }) =>
         browser.fetch(`${origin}/login`, { username, password, ...(remember && { 'remember-me': 'on' }) }),

@@ -41,6 +41,16 @@ export async function impersonation(site: Site): Promise<void> {
     }
   }
 
+  for (const isQuiet of [true, false]) {
+    const [admin, ann] = [await first.register('admin'), await first.register()];
+    const desk = await logInAsAdmin(first, admin);
+    await first.call(desk, `admin/write-token/${ann.name}`, isQuiet ? { quietly: '1' } : {});
+    await site.deleteUser(ann);
+    assert.equal(await second.user(desk), null, 'an impersonation outlived its target');
+    assert.equal(await userIn(first, 'admin', desk), isQuiet ? null : admin.name);
+    assert.equal((await adminKeys(site, admin)).length, isQuiet ? 0 : 1, "the administrator's record and login differ");
+  }
+
   const [admin, ann] = [await first.register('admin'), await first.register()];
   const desk = await logInAsAdmin(first, admin);
   const keys = await adminKeys(site, admin);

@@ -54,6 +54,7 @@ function variant(suite: PhpSuite, query = ''): Variant {
       ...suite.php(phpProgram('symfony'), 'holdfast:transition', 'users.txt', ...(TENANT ? ['--tenant', TENANT] : [])),
     ],
     cookies: { session: 'PHPSESSID', login: 'holdfast_login_main' },
+    remembersAfterRefusal: true,
     isCluster,
     notApplicable: {
       'odd-user': "Symfony's identifiers are always text",

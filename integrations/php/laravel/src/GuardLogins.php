@@ -187,6 +187,16 @@ final class GuardLogins extends SessionLogins
         return $this->isOutside ? null : parent::address();
     }
 
+    protected function storedState(): ?array
+    {
+        return session()->has($this->guard->getName()) ? session($this->field) : null;
+    }
+
+    protected function isRemembered(bool $afterClearing): bool
+    {
+        return !$afterClearing && $this->cookies->isKept();
+    }
+
     protected function renewsSession(): bool
     {
         return !$this->isOutside;

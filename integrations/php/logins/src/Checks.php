@@ -57,7 +57,7 @@ trait Checks
     private function admit(array $chain, int $authenticatedAt): bool
     {
         if (!$this->loadRequired($chain)) {
-            $this->endImpersonations($chain);
+            $this->endImpersonation($chain);
             $this->refuse($chain[0], "its administrator's login cannot be checked");
 
             return false;
@@ -66,7 +66,7 @@ trait Checks
         foreach ($logins as [$guard, $login]) {
             $check = fn () => $guard->exists($login, $login === end($chain));
             if (!($guard->checked["$login->place:{$login->id()}$login->user"] ??= $this->guarded($check))) {
-                $this->endDependents($login, $chain);
+                $this->endImpersonation($chain);
                 $this->refuse($login);
 
                 return false;
@@ -93,7 +93,7 @@ trait Checks
      */
     private function refuseRunning(array $chain, ?Login $refused = null): void
     {
-        $this->endImpersonations($chain);
+        $this->endImpersonation($chain);
         $this->ended = $chain;
         $this->refuse($refused ?? end($chain));
     }
@@ -113,29 +113,34 @@ trait Checks
     }
 
     /**
-     * Ends the impersonations that depend on a missing login, which may be another guard's.
+     * Ends the records of an impersonation that is about to leave the session, and those that it requires in other
+     * guards. It spares the ones that the browser can still present.
      *
      * @param list<Login> $chain this guard's logins
      */
-    private function endDependents(Login $missing, array $chain): void
+    private function endImpersonation(array $chain): void
     {
-        $later = function (array $logins) use ($missing): ?array {
-            $at = array_search($missing, $logins, true);
-
-            return $at === false ? null : array_slice($logins, $at + 1);
-        };
-        foreach ($this->required as $name => $logins) {
-            $this->guarded(fn () => $this->others()[$name]->endImpersonations($later($logins) ?? []));
+        if ($chain === [] || !end($chain)->isImpersonation) {
+            return;
         }
-        $this->endImpersonations($later($chain) ?? $chain);
+        $required = array_intersect_key($this->required, $this->others());
+        foreach ($this->withRequired($chain, $required) as [$guard, $login]) {
+            $isKept = ($guard !== $this && $guard->holds($login, $this->name))
+                || (!$login->isImpersonation && $guard->isRemembered(afterClearing: $guard === $this));
+            if ($login->secret !== null && !$isKept) {
+                $this->guarded(fn () => $guard->records->end($login, Reason::IMPERSONATION_END));
+            }
+        }
     }
 
-    /** @param list<Login> $logins */
-    private function endImpersonations(array $logins): void
+    /** Whether the session has this login of this guard, or another guard than the leaving one requires it. */
+    private function holds(Login $login, string $leaving): bool
     {
-        foreach (array_filter($logins, fn (Login $login) => $login->isImpersonation) as $login) {
-            $this->guarded(fn () => $this->records->end($login, Reason::IMPERSONATION_END));
-        }
+        $required = array_column(array_diff_key($this->requirements(), [$leaving => true]), $this->name);
+        $stored = array_merge($this->storedState()['chain'] ?? [], ...$required);
+        $logins = [...$this->chain, ...array_map(fn (array $fields) => new Login(...$fields), $stored)];
+
+        return in_array($login->secret, array_column($logins, 'secret'), true);
     }
 
     private function refuse(Login $login, ?string $reason = null): void

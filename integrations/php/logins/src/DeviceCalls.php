@@ -57,7 +57,7 @@ trait DeviceCalls
         }
         foreach ($guards as $guard) {
             if ((string) $id === $guard->last()->id()) {
-                $guard->forget();
+                $guard->leave();
             }
         }
 
@@ -83,7 +83,7 @@ trait DeviceCalls
             $isLive = $isOwn && $guard->chainExists();
             $count += $guard->records->endAll($user, reason: $reason);
             if ($isOwn) {
-                $isLive ? $guard->forget() : $guard->refuseRunning($guard->chain);
+                $isLive ? $guard->leave() : $guard->refuseRunning($guard->chain);
             }
         }
 
@@ -150,6 +150,13 @@ trait DeviceCalls
         foreach ($guards as $guard) {
             $guard->refuseRunning($guard->chain);
         }
+    }
+
+    /** Logs the request out after it has ended a record of its own. */
+    private function leave(): void
+    {
+        $this->endImpersonation($this->chain);
+        $this->forget();
     }
 
     /**

@@ -90,6 +90,18 @@ abstract class SessionLogins
         return $this->request()->getClientIp();
     }
 
+    /** @return ?array<string, mixed> what `store` wrote, if the session still has this guard's user */
+    protected function storedState(): ?array
+    {
+        return null;
+    }
+
+    /** Whether the browser can log in to this guard by a cookie, now or once `clear` has run. */
+    protected function isRemembered(bool $afterClearing): bool
+    {
+        return false;
+    }
+
     /** Whether this request moves the session's expiry, and so that of its records. */
     protected function renewsSession(): bool
     {

@@ -224,6 +224,16 @@ final class FirewallLogins extends SessionLogins
         ];
     }
 
+    protected function storedState(): ?array
+    {
+        return $this->session->storedToken() === null ? null : $this->session->state();
+    }
+
+    protected function isRemembered(bool $afterClearing): bool
+    {
+        return $this->cookie->isInBrowser($this->request(), $this->session->state()['remembered'] ?? null);
+    }
+
     protected function store(bool $hasNewSecret): void
     {
         if ($hasNewSecret) {

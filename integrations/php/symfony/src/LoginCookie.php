@@ -67,10 +67,14 @@ final class LoginCookie
         $this->hasNewSecret = true;
     }
 
-    /** A cookie with a path is missing from other firewalls' requests. */
-    public function isInBrowser(Request $request): bool
+    /**
+     * A cookie with a path is missing from other firewalls' requests.
+     *
+     * @param ?array{int, string, ?string, bool, ?string} $stored its attributes in a session that was not resumed
+     */
+    public function isInBrowser(Request $request, ?array $stored = null): bool
     {
-        return $request->cookies->has($this->name) || ($this->attributes[0] ?? 0) > time();
+        return $request->cookies->has($this->name) || ($this->attributes[0] ?? $stored[0] ?? 0) > time();
     }
 
     /**

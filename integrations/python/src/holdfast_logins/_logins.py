@@ -159,22 +159,25 @@ class Core:
         return _clean(reported) if self._has_addresses else ""
 
     def check(self, login: Login, *, keeps_expiry: bool = True, address: str | None = None) -> bool:
-        """Whether all records of the login exist. The impersonations that relied on a missing one end."""
-        keys = self._keys(login)
+        """Whether all records of the login exist."""
+        return all(self._check_each(login, keeps_expiry, address))
+
+    def _check_each(self, login: Login, keeps_expiry: bool, address: str | None) -> list[bool]:
         checks = [
             # With a TTL, the check of a new record does not count as the browser's return.
             Check(key, claim.user.id, claim.ttl_ms if claim.is_new else None, keeps_expiry)
-            for key, claim in zip(keys, login.claims, strict=True)
+            for key, claim in zip(self._keys(login), login.claims, strict=True)
         ]
         # The earlier users must not learn where the browser goes under another user.
         if login.claims[-1].secret:
             checks[-1] = checks[-1]._replace(address=self._address(address))
-        found = self.records.check(checks)
-        if all(found):
-            return True
-        for key in keys[found.index(False) + 1 :]:
-            self.records.delete(key, "impersonation-end")
-        return False
+        return self.records.check(checks)
+
+    def _abandon(self, *logins: Login) -> None:
+        """A refusal also deletes the "remember me" cookie, so no browser can present the administrator's record."""
+        for login in logins:
+            if login.is_impersonation:
+                self.drop(login, "impersonation-end")
 
     def exists(self, login: Login) -> bool:
         """Like `check`, for code that reads somebody else's session. It counts as no use, and changes nothing."""
@@ -187,13 +190,21 @@ class Core:
         keeps_expiry: bool = False,
         address: str | None = None,
         forget: Callable[[], None] | None = None,
+        is_copy: bool = False,
     ) -> bool:
         """
         `keeps_expiry` is for a request that does not renew its session. `forget` runs before a refusal is logged,
-        because an application's log filter may ask for the user.
+        because an application's log filter may ask for the user. `is_copy` is for a socket's copy of a session. Its
+        refusal spares the records before the missing one, because the browser may have returned to them since.
         """
-        if self.check(login, keeps_expiry=keeps_expiry, address=address):
+        found = self._check_each(login, keeps_expiry, address)
+        if all(found):
             return True
+        if is_copy:
+            for key in self._keys(login)[found.index(False) + 1 :]:
+                self.records.delete(key, "impersonation-end")
+        else:
+            self._abandon(login)
         if forget:
             forget()
         if login.secrets:
@@ -302,7 +313,9 @@ class Core:
     def end_device(self, user: User, device_id: str, *callers: Login, reason: str = "other-device") -> bool:
         """Ends every record that the device stands for in the list."""
         with self._calling(*callers) as required:
-            return self.records.end_device(user.id, device_id, self._prefix_of(user), required, reason) > 0
+            count = self.records.end_device(user.id, device_id, self._prefix_of(user), required, reason)
+        self._abandon(*(one for one in callers if self.is_current(one, device_id)))
+        return count > 0
 
     def end_others(self, login: Login, reason: str) -> tuple[Login, int]:
         """Also ends every copy of this device's secret. Returns the login with a new one, and the number of others."""
@@ -315,9 +328,7 @@ class Core:
         try:
             yield self.callers(*callers)
         except NotLoggedInError:
-            # The check ends the impersonations that relied on the missing record.
-            for login in (one for one in callers if one.is_impersonation):
-                self.check(login)
+            self._abandon(*callers)
             raise
 
     def renew(self, login: Login) -> Login:

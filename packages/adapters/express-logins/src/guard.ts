@@ -42,7 +42,7 @@ export class Guard {
     // Passport saves a login before it is recorded, and the same request may reload it.
     if (kind === 'look' && state !== stored && [...this.running].some((one) => one.isLoggingIn(id))) return true;
     logRefusal(ended, this.options);
-    if (kind !== 'look') await this.records.endAfter(state.chain, ended);
+    if (kind !== 'look') await this.records.abandon(state.chain);
     return false;
   }
 

@@ -185,7 +185,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   async end(id: string): Promise<boolean> {
     const login = this.#confirmed();
     const hasEnded = await this.#asCaller((chain) => this.#records.endDevice(login.user, id, chain, 'other-device'));
-    if (id === idOf(login)) await this.#clear();
+    if (id === idOf(login)) await this.#clear(this.#state.chain);
     return hasEnded;
   }
 
@@ -196,8 +196,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
       this.#records.endOthers(login, chain.slice(0, -1), reason),
     );
     await this.#store({ ...this.#state, chain: [...this.#state.chain.slice(0, -1), renewed] }, true);
-    if (!login.isImpersonation && readRemembered(this.#req, this.#options.prefix)?.secret === login.secret)
-      this.#setCookie();
+    if (!login.isImpersonation && this.#isRemembered(login)) this.#setCookie();
     return count;
   }
 
@@ -240,7 +239,9 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     const details = { lifetime: this.#options.lifetime, agent: this.#req.headers['user-agent'], address: this.#req.ip };
     const login = await this.#records.create({ user, kind, limit, ttlMs, ...details });
     const authenticatedMs = kind === 'impersonation' ? 0 : Date.now();
-    await this.#store({ chain: [...chain, login], ttlMs, authenticatedMs }, true);
+    // The store, which may later refuse the impersonation, sees no cookies.
+    const earlier = chain.map((one, at) => (at === 0 ? { ...one, isRemembered: this.#isRemembered(one) } : one));
+    await this.#store({ chain: [...earlier, login], ttlMs, authenticatedMs }, true);
   }
 
   /** A repeated login, or the return from an impersonation, keeps its record. */
@@ -272,7 +273,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     return command(chain).catch(async (error: LoginsError) => {
       if (error.code !== 'NOT_LOGGED_IN') throw error;
       this.#hasEnded = true;
-      await this.#refuse(chain, (await this.#records.firstEnded(chain.slice(0, -1), 'look')) ?? this.#current());
+      await this.#refuse(chain, this.#current());
       throw error;
     });
   }
@@ -292,6 +293,10 @@ export class SessionLogins implements RequestLogins, RunningRequest {
     if (previousId !== undefined) await this.#options.onRegenerate?.(this.#req, previousId);
   }
 
+  #isRemembered({ secret }: Login): boolean {
+    return this.#rememberMs > 0 || readRemembered(this.#req, this.#options.prefix)?.secret === secret;
+  }
+
   #setCookie(): void {
     const { chain, ttlMs } = this.#state;
     const secret = chain[0]?.secret;
@@ -301,12 +306,12 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   async #refuse(chain: readonly Login[], ended: Login): Promise<void> {
     logRefusal(ended, this.#options);
-    await this.#records.endAfter(chain, ended);
-    await this.#clear();
+    await this.#clear(chain);
     this.#isRefused = true;
   }
 
-  async #clear(): Promise<void> {
+  async #clear(chain: readonly Login[]): Promise<void> {
+    await this.#records.abandon(chain);
     this.#forget();
     await this.#call('regenerate');
   }

@@ -152,6 +152,17 @@ describe('expressLogins', () => {
     assert.equal(await logins.endAll('ann'), 0);
   });
 
+  it("spares a refused impersonation's device only if the browser has its cookie", async () => {
+    const logins = expressLogins(memory);
+    const open = await serve(sessions(), logins);
+    const [desk, laptop] = [open(), open()];
+    for (const route of ['remember/admin', 'login/ann', 'login/bob', 'login/ann']) await desk(route);
+    for (const route of ['login/admin', 'login/ann']) await laptop(route);
+    await logins.endAll('ann');
+    assert.deepEqual([await desk('user'), await laptop('user')], [null, null]);
+    assert.deepEqual([await desk('resume/admin'), await desk('kinds')], [[true, 'admin'], ['device']]);
+  });
+
   it('accepts an ID that the session stores as text', async () => {
     const logins = expressLogins(memory);
     const browser = (await serve(sessions(), logins))();

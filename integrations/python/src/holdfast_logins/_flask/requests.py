@@ -34,6 +34,7 @@ from .state import (
     failing_safely,
     forget_user,
     has_user,
+    is_session_copy,
     login_fields,
     note_session,
     note_session_after_login,
@@ -97,7 +98,9 @@ def _check(login: Login, has_session: bool) -> bool:
     if login != state.login:
         state.login, state.has_kept_expiry = None, has_session and not is_renewed_by_every_request()
         with _anonymously():
-            is_admitted = get_logins().admit(login, keeps_expiry=state.has_kept_expiry, address=request.remote_addr)
+            is_admitted = get_logins().admit(
+                login, keeps_expiry=state.has_kept_expiry, address=request.remote_addr, is_copy=is_session_copy()
+            )
         if not is_admitted:
             refuse()
             return False

@@ -161,13 +161,13 @@ module Holdfast
       # A record on which the request depends has ended since its check.
       def refuse_running(refused = admitted)
         @ended = admitted
-        @records.end_from(@ended, @ended.claims.first.impersonator? ? 0 : 1) if @ended
         log_refusal(refused)
         leave
       end
 
       # The rest of the request has no user.
       def leave
+        @guards.end_impersonation(@scope.name, admitted)
         refuse
         @scope.forget_user(@request)
       end
@@ -294,7 +294,10 @@ module Holdfast
       def check(claimed)
         checked = failing do
           own = @records.check(claimed, @state.idle, (address unless @state.required_elsewhere?))
-          own if own && required_exist?(own)
+          next own if own && @guards.met?(own) { |guard, required| guard.exists?(required) }
+
+          @guards.end_impersonation(@scope.name, claimed)
+          nil
         end
         checked ? keep(checked) : log_refusal(claimed)
         if checked&.impersonation?
@@ -303,13 +306,6 @@ module Holdfast
         end
         checked&.required&.each { |name, required| @guards[name].keep_for_return(required) }
         !checked.nil?
-      end
-
-      # Ends the impersonations that have lost a record in another scope.
-      def required_exist?(login)
-        index = @guards.first_unmet(login) { |guard, required| guard.exists?(required) }
-        @records.end_from(login, index) if index
-        index.nil?
       end
 
       def other_tenant?(tenant)

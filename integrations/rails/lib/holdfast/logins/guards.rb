@@ -60,14 +60,26 @@ module Holdfast
         end.to_h
       end
 
-      # The index of the login's first claim that lacks a record in another scope, or nil. The block gets each guard
-      # and the login that is required of it, and says whether its records exist.
-      def first_unmet(login)
+      # Whether the login's records in other scopes exist. The block gets each guard and the login that is required
+      # of it, and says whether its records exist.
+      def met?(login)
         names = Logins.settings.scopes.map(&:name)
-        login.claims.index do |claim|
-          next true unless claim.complete?
+        login.claims.all?(&:complete?) &&
+          login.required.all? { |name, other| names.include?(name) && yield(self[name], other) }
+      end
 
-          !claim.all_required.all? { |name, other| names.include?(name) && yield(self[name], other) }
+      # Ends the records of an impersonation that is about to leave the named scope, and those that it requires in
+      # others. It spares the ones that the browser can still present. A refusal deletes only that scope's cookies.
+      def end_impersonation(leaving, login)
+        return unless login&.impersonation?
+
+        request = ActionDispatch::Request.new(@env)
+        held = stored_logins(request.session, leaving, login)
+        [[leaving, login], *login.required].each do |name, one|
+          scope = Logins.settings.scopes.find { |other| other.name == name } or next
+          remembered = name != leaving && !one.across_scopes? && scope.remembered?(request)
+          shared = held.filter_map { |other_name, other| other.shared_with(one) if other_name == name }
+          scope.records.end_from(one, [remembered ? 1 : 0, *shared].max)
         end
       end
 
@@ -90,6 +102,16 @@ module Holdfast
         guards.each(&:drop_way_back)
         guards.each(&:end_suspended)
         guards.find(&:refused?)&.drop_empty_session
+      end
+
+      private
+
+      # Pairs of a scope's name and a login that the session has, or that one of those requires, without the lost one.
+      def stored_logins(session, leaving, lost)
+        Logins.settings.scopes.select { |scope| scope.logged_in?(session) }.flat_map do |scope|
+          login = scope.stored_login(session)
+          scope.name == leaving && login.include?(lost) ? [] : [[scope.name, login], *login.required]
+        end
       end
     end
   end

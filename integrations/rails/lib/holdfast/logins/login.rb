@@ -75,8 +75,11 @@ module Holdfast
       end
 
       # Whether this login has all of the other one's records.
-      def include?(other)
-        other.claims.zip(claims).all? { |its, own| its.user == own&.user && its.secret == own.secret }
+      def include?(other) = shared_with(other) == other.claims.size
+
+      # The number of claims with which both logins begin.
+      def shared_with(other)
+        other.claims.zip(claims).take_while { |its, own| its.user == own&.user && its.secret == own.secret }.size
       end
 
       # Drops the impersonations that followed this user's login. Returns nil if the user has no part in it.

@@ -27,7 +27,6 @@ module Holdfast
       end
 
       # Returns the login if all its records exist. They then last for at least `idle` seconds without a request.
-      # Otherwise it ends the impersonations that follow the missing record.
       def check(login, idle = 0, address = nil)
         lasting = login.lasting(ttl_ms(idle))
         checks = keys(login).zip(login.claims, lasting.claims).map do |key, before, after|
@@ -37,11 +36,7 @@ module Holdfast
           # The last user may be another person at this browser, whose addresses the earlier users must not see.
           [key, after.user.id, ttl, (address.presence if after.secret && after.equal?(lasting.claims.last))]
         end
-        missing = @store.check(checks).index(false)
-        return lasting if missing.nil?
-
-        end_from(login, missing + 1)
-        nil
+        lasting if @store.check(checks).all?
       end
 
       # Like `check`, but it sends nothing if the records last long enough, and does not notice that they have ended.
@@ -76,7 +71,12 @@ module Holdfast
       end
 
       # Ends the records of the claim at this index and of those after it, and returns their keys.
-      def end_from(login, index) = keys(login).drop(index).each { |key| @store.delete(key, 'impersonation-end') }
+      # A transition record stays, because it stands for other logins too.
+      def end_from(login, index)
+        keys(login).drop(login.claims.first.secret ? index : [index, 1].max).each do |key|
+          @store.delete(key, 'impersonation-end')
+        end
+      end
 
       # Logs out. Returns false if somebody else had already ended the login.
       def finish(login, reason)

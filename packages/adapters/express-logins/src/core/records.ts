@@ -17,6 +17,8 @@ export interface Login {
   readonly isImpersonation?: boolean;
   /** The address with which the record was created. */
   readonly address?: string;
+  /** When its latest impersonation began, the browser also had this secret in the cookie for "remember me". */
+  readonly isRemembered?: boolean;
 }
 
 type WithSecret = Login & { readonly secret: string };
@@ -135,9 +137,10 @@ export class Records {
     return chain.find((_, at) => Number(replies[at]) === 0);
   }
 
-  /** Ends the impersonations that depended on an ended login, which would otherwise stay in their targets' lists. */
-  async endAfter(chain: readonly Login[], ended: Login): Promise<void> {
-    await Promise.all(chain.slice(chain.indexOf(ended) + 1).map((login) => this.delete(login, 'impersonation-end')));
+  /** Ends the records of an impersonation whose session is emptied, which would otherwise stay in their users' lists. */
+  async abandon(chain: readonly Login[]): Promise<void> {
+    const lost = chain.length > 1 ? chain.filter(({ isRemembered }) => !isRemembered) : [];
+    await Promise.all(lost.map((login) => this.delete(login, 'impersonation-end')));
   }
 
   /** Replaces the TTLs of the records. A transition record keeps its own. */

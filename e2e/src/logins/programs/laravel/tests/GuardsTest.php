@@ -98,6 +98,17 @@ class GuardsTest extends ShopTestCase
         $this->assertSame([[], []], [Logins::devicesOf(User::find(1)), Logins::devicesOf(Admin::find(1))]);
     }
 
+    public function testRefusedImpersonationEndsOnlyAnAdministratorWhomTheBrowserHasLost(): void
+    {
+        foreach (['quiet=1' => null, '' => 'root'] as $query => $admin) {
+            $this->visit('desk', '/login/root?password=secret&guard=admin');
+            $this->visit('desk', "/become/ann?$query");
+            $this->visit('laptop', '/end-all/1')->assertOk();
+            $this->assertSame([null, $admin], $this->usersOf('desk'));
+            $this->assertCount($admin === null ? 0 : 1, Logins::devicesOf(Admin::find(1)));
+        }
+    }
+
     public function testReturnThroughThreeGuardsStillRequiresTheFirst(): void
     {
         config(['auth.guards.staff' => ['driver' => 'session', 'provider' => 'admins']]);

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -36,11 +37,16 @@ final class LoginChain {
     client = new Client(agent, address, false);
   }
 
-  /** Makes this chain the request's, if all of its records exist. */
-  boolean admit(SessionState loaded) {
+  /**
+   * Makes this chain the request's, if all of its records exist.
+   *
+   * @param isRemembered whether the request's cookies have this login
+   */
+  boolean admit(SessionState loaded, Predicate<Login> isRemembered) {
     for (var login : loaded.chain()) {
       if (exists(loaded, login)) continue;
-      refuse(loaded.chain(), login);
+      logRefusal(login);
+      endImpersonation(loaded.chain(), isRemembered);
       return false;
     }
     boolean isOfTestHelper = records.isStandIn() && loaded.current() != null && !loaded.current().hasSecret();
@@ -165,7 +171,12 @@ final class LoginChain {
   /** Notes that a record of the chain is gone, so that no later login of this request replaces it. */
   void markAsEnded() {
     ended = admitted();
-    refuse(ended.chain(), ended.chain().get(0));
+    logRefusal(ended.chain().get(0));
+  }
+
+  /** Ends what remains of an impersonation whose session and cookies the request is about to lose. */
+  void abandon() {
+    endImpersonation(admitted().chain(), login -> false);
   }
 
   private SessionState admitted() {
@@ -216,11 +227,11 @@ final class LoginChain {
     return records.check(login, address, state.isRemembered() && !login.isImpersonation());
   }
 
-  /** Ends the impersonations that follow this login. */
-  private void refuse(List<Login> logins, Login refused) {
-    logRefusal(refused);
-    var later = logins.subList(logins.indexOf(refused) + 1, logins.size()).stream().filter(Login::hasSecret);
-    later.forEach(login -> records.end(login, Reasons.IMPERSONATION_END));
+  /** If the chain is an impersonation, ends its records, which would otherwise stay in their users' lists. */
+  private void endImpersonation(List<Login> logins, Predicate<Login> isSpared) {
+    if (logins.size() < 2) return;
+    var lost = logins.stream().filter(Login::hasSecret).filter(isSpared.negate());
+    lost.forEach(login -> records.end(login, Reasons.IMPERSONATION_END));
   }
 
   private static void logRefusal(Login login) {

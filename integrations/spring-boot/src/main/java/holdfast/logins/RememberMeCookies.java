@@ -41,6 +41,11 @@ final class RememberMeCookies {
     }
   }
 
+  /** Whether the request's cookies have this login. */
+  boolean present(Login login) {
+    return rememberMes.stream().anyMatch(one -> one.isIn(request) && login.equals(one.loginIn(request)));
+  }
+
   /** Whether this filter logs in from one of the request's cookies. */
   boolean areReadBy(Class<?> filter) {
     return RememberMeAuthenticationFilter.class.isAssignableFrom(filter) && presented() != null;

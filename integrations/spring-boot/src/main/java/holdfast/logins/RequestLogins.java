@@ -56,7 +56,7 @@ final class RequestLogins {
   /** Checks the records of the session, or else of the "remember me" cookies. */
   void admit() {
     failingClosed(() -> {
-      if (!chain.admit(session.load(users))) session.invalidate();
+      if (!chain.admit(session.load(users), cookies::present)) session.invalidate();
       if (session.state().current() == null) cookies.admit(chain::admits);
     });
   }
@@ -148,6 +148,7 @@ final class RequestLogins {
 
   /** Logs the request out without Spring's own logout, which would revoke the "remember me" tokens of all devices. */
   void clear() {
+    chain.abandon();
     session.invalidate();
     cookies.delete();
     forgetUser();
