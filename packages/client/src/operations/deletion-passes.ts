@@ -6,6 +6,7 @@ import {
   isRequestError,
   type ListFilter,
   limits,
+  loginKeyOf,
   type Operation,
   type Request,
   RequestError,
@@ -49,17 +50,20 @@ export async function deleteInPasses(deletion: Deletion): Promise<void> {
   const { client, filter, except, options, deleteAtOnce } = deletion;
   const isByLabels = Object.keys(filter).every((name) => labelConditions.includes(name));
   let missed: string | undefined;
+  let followsMoves = false;
   for (let number = 0; number < PASSES_MAX; number += 1) {
     // A guarded pass skips sessions that changed since they were listed, so a constantly saved session would never be
     // deleted. Later passes drop the guard, unless a save could change whether a session matches the filter.
     const pass = new Pass(deletion, number < GUARDED_PASSES || !isByLabels);
-    // The first pass follows no events, because most of them would report its own deletions, with their data.
-    const moves =
-      number === 0 || filter.shard !== undefined
+    // Only a pass after an uncertain one follows events, because most of them would report its own deletions, with their data.
+    const moves: MovedSessions | undefined =
+      !followsMoves || filter.shard !== undefined
         ? undefined
         : await MovedSessions.begin((query) => client.execute<'watch'>(query, options), filter, except);
-    if ((await pass.run(moves)) || (await deleteAtOnce?.())) return;
-    ({ missed } = pass);
+    followsMoves = !(await pass.run(moves));
+    // Until its deletion, a login can create records that the list lacks, so a user's last pass must find no login.
+    if ((!followsMoves && pass.login === undefined) || (await deleteAtOnce?.())) return;
+    missed = pass.missed ?? (followsMoves ? undefined : pass.login);
   }
   const problem = missed === undefined ? EVENTS_LOST : OUTRUN;
   throw new RequestError({ code: 'CONFLICT', id: missed ?? '', currentRevision: null, problem });
@@ -68,6 +72,8 @@ export async function deleteInPasses(deletion: Deletion): Promise<void> {
 class Pass {
   /** An ID from a batch that was not deleted whole. */
   missed: string | undefined;
+  /** A login record that a pass by user has listed. */
+  login: string | undefined;
   /** Whether a listed session may still exist under its ID. */
   #hasSkipped = false;
   readonly #deletion: Deletion;
@@ -89,6 +95,7 @@ class Pass {
       const page: Answers['list'] = await client.execute<'list'>(query, options);
       cursor = page.cursor;
       const items = page.items.filter(({ id }) => !except?.(id));
+      if (filter.user !== undefined) this.login ??= items.find(({ id }) => loginKeyOf(id) !== undefined)?.id;
       await this.#delete(items.map(({ id, metadata }) => ({ id, revision: metadata.revision })));
       if (cursor === null) break;
       isOnePage = false;
@@ -115,7 +122,7 @@ class Pass {
   /** Resolves to whether it deleted all of these sessions. */
   async #delete(sessions: readonly Revision[]): Promise<boolean> {
     let isComplete = true;
-    for (let at = 0; at < sessions.length; ) {
+    for (let at = 0; at < sessions.length;) {
       const batch = sessions.slice(at, at + limits.idsPerCommandMax);
       const { deleted, changed, left } = await this.#deleteBatch(batch);
       // A session that was not deleted has changed, ended or moved to a new ID.
