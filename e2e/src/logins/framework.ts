@@ -42,6 +42,7 @@ export type CaseName =
   | 'impersonation-address'
   | 'refused-impersonation'
   | 'refused-target'
+  | 'refused-copy'
   | 'abandoned-impersonation'
   | 'header-text'
   | 'round-trips'

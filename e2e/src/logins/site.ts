@@ -17,6 +17,7 @@ export const MAX_AGE_S = 1_800;
 const userPositions: Readonly<Record<string, number>> = {
   'SESSION.CREATE': 2,
   'SESSION.CHECK': 2,
+  'SESSION.ABANDON': 2,
   'SESSION.RENAME': 3,
   'SESSION.LIST': 1,
   'SESSION.DELUSER': 1,

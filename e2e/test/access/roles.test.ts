@@ -152,6 +152,7 @@ describe('roles', () => {
       'session.create',
       'session.check',
       'session.end',
+      'session.abandon',
       'session.rename',
       'session.setuser',
       'watch',

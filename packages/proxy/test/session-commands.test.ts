@@ -78,6 +78,19 @@ describe('the SESSION commands', () => {
     assert.deepEqual(replies, Array(50).fill(['OK', 1, 1, null]));
   });
 
+  it('end a refused impersonation with a scoped token, unless its administrator has returned', async () => {
+    const password = await cluster.createToken('desk', { role: 'app', prefix: 'desk:', db: 4 });
+    const desk = await (await cluster.addProxy()).connect({ db: 4, password });
+    const abandon = () => desk.call('SESSION.ABANDON', 'desk:d', 'admin', 'desk:i', 'ann');
+    for (const words of [created('desk:d', 'admin'), created('desk:i', 'ann')]) await desk.call(...words);
+    await desk.call('SESSION.END', 'desk:i', 'REASON', 'impersonation-end');
+    assert.equal(await abandon(), 0);
+    await desk.call(...created('desk:i', 'ann'));
+    await desk.call('SESSION.DELUSER', 'ann');
+    assert.equal(await abandon(), 1);
+    await assert.rejects(desk.call('SESSION.ABANDON', 'desk:d', 'admin', 'x', 'ann'), /NOPERM/);
+  });
+
   it("keep login records within a token's scope and quota, and out of a cache", async () => {
     const proxy = await cluster.addProxy();
     const connect = async (name: string, db: number) =>

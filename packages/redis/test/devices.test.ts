@@ -1,6 +1,7 @@
 // Tier: short
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { withThresholds } from '@holdfast/base';
 import { Requester } from '@holdfast/frontend';
 import { isWrite, limits, type Request, RequestError } from '@holdfast/protocol';
@@ -149,6 +150,40 @@ describe('the commands on devices', () => {
     });
     await assert.rejects(endOthers(...as('d3')), /NOLOGIN/);
     assert.deepEqual(await left(), ['d4']);
+  });
+
+  describe('for a refused impersonation', () => {
+    const abandon = () => redis.call('SESSION.ABANDON', ...['d1', 'i1', 'i2'].flatMap((name) => [key(name), 'ann']));
+    const end = (name: string, reason: string) => redis.call('SESSION.END', key(name), 'REASON', reason);
+    const cases: Record<string, [event: () => Promise<unknown>, remaining: string[]]> = {
+      'its last record was ended as a device': [() => endDevice('i2'), []],
+      'an operator has deleted its last record': [() => redis.del(key('i2')), []],
+      'its last record has expired': [() => redis.pexpire(key('i2'), 1).then(() => sleep(20)), []],
+      'a record in the middle was ended': [() => endDevice('i1'), []],
+      'the administrator has logged out': [() => end('d1', 'logout'), []],
+      'the browser has returned': [() => end('i2', 'impersonation-end'), ['d1', 'i1']],
+      'a return to the administrator is halfway done': [() => end('i1', 'impersonation-end'), ['d1']],
+      'a login has replaced its last record': [() => end('i2', 'replaced'), ['d1', 'i1']],
+      'its last record has a new secret': [
+        () => redis.call('SESSION.RENAME', key('i2'), key('i3'), 'ann'),
+        ['d1', 'i1', 'i3'],
+      ],
+    };
+    for (const [name, [event, remaining]] of Object.entries(cases)) {
+      it(`leave ${remaining.join(', ') || 'nothing'} if ${name}`, async () => {
+        await createAll('d1', 'i1', 'i2');
+        await event();
+        await abandon();
+        assert.deepEqual([await abandon(), await left()], [0, remaining]);
+      });
+    }
+
+    it("end no other user's record, and need each key's user", async () => {
+      await createAll('d1');
+      assert.equal(await redis.call('SESSION.ABANDON', key('d1'), 'bob'), 0);
+      await assert.rejects(redis.call('SESSION.ABANDON', key('d1'), 'ann', key('i1')), /syntax error/);
+      assert.deepEqual(await left(), ['d1']);
+    });
   });
 
   describe('for a user whose index is full of other keys', () => {

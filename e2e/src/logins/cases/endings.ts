@@ -99,9 +99,8 @@ export async function impersonation(site: Site): Promise<void> {
   const during = desk.copy();
   await second.call(desk, 'return');
   await site.assertIn(desk, admin, 'the administrator could not return');
-  assert.deepEqual([(await site.keys(ann)).length, (await site.keys(admin)).length], [0, 1], 'records after a return');
-  // If the cookie holds the session, this refusal also ends the administrator's record.
   assert.notEqual(await second.user(during), ann.name, 'the impersonation outlived the return');
+  assert.deepEqual([(await site.keys(ann)).length, (await site.keys(admin)).length], [0, 1], 'records after a return');
 
   for (const deleted of [admin, ann]) {
     const browser = await impersonate(second);

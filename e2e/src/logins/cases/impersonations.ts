@@ -51,6 +51,21 @@ export async function refusalLeavesNoDeadDevice(site: Site): Promise<void> {
   assert.equal(count, user === null ? 0 : 1, "a remembered administrator's record and login differ");
 }
 
+/** The copy stands for a request that overlaps the change, or for an old cookie that holds the session. */
+export async function outdatedCopyEndsNothing(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [admin, ann] = [await first.register('admin'), await first.register()];
+  for (const [route, user] of Object.entries({ return: admin, others: ann })) {
+    const desk = await first.addDevice(admin);
+    await first.call(desk, `impersonate/${ann.name}`);
+    await first.call(desk, 'confirm');
+    const copy = desk.copy();
+    await first.call(desk, route);
+    assert.notEqual(await second.user(copy), ann.name, `a copy of the impersonation outlived /${route}`);
+    await site.assertIn(desk, user, `a copy from before /${route} logged the browser out`);
+  }
+}
+
 /** The cart stands for the administrator's ID, which a hand-written way back would log in again without any record. */
 export async function abandonedSessionIsEmptied(site: Site): Promise<void> {
   const [first, second] = await site.pair();

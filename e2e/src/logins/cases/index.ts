@@ -61,6 +61,7 @@ const cases: Readonly<Record<CaseName, Case>> = {
   'impersonation-address': { run: impersonations.onlyTheLastRecordGetsAddresses, needs: 'tap' },
   'refused-impersonation': { run: impersonations.refusalEndsLaterRecords, isSlow: true },
   'refused-target': { run: impersonations.refusalLeavesNoDeadDevice },
+  'refused-copy': { run: impersonations.outdatedCopyEndsNothing },
   'abandoned-impersonation': { run: impersonations.abandonedSessionIsEmptied },
   'header-text': { run: differences.headersAreUtf8, isSlow: true },
   'two-applications': { run: devices.twoApplications },

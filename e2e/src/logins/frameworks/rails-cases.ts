@@ -93,8 +93,6 @@ export async function impersonationAcrossScopes(site: Site): Promise<void> {
   );
   assert.equal(await app.user(during), null, 'the impersonation outlived the return');
 
-  // If the cookie holds the session, that refusal has also ended the administrator's record.
-  await logInAdmin(app, admin, desk);
   await app.call(desk, `masquerade/${ann.name}`);
   await site.servers.gates.hold(
     (gate) => app.send(desk, 'masquerade', { gate }),

@@ -14,6 +14,7 @@ const positionals: Readonly<Record<string, number>> = {
   'SESSION.CREATE': 3,
   'SESSION.CHECK': 2,
   'SESSION.END': 1,
+  'SESSION.ABANDON': Infinity,
   'SESSION.DELUSER': 1,
   'SESSION.DEVICES': 1,
   'SESSION.ENDDEVICE': 2,
@@ -131,7 +132,7 @@ export class Notation {
   #command([name = '', ...words]: Command): string {
     const first = words
       .slice(0, positionals[name])
-      .map((word, at) => (at === 2 ? recordValueOf(word) : this.word(word)));
+      .map((word, at) => (at === 2 && name === 'SESSION.CREATE' ? recordValueOf(word) : this.word(word)));
     const order = Object.keys(arities);
     const options = optionsOf(words.slice(first.length))
       .filter(([option, text]) => option !== 'AGENT' || text !== '')

@@ -124,13 +124,15 @@ trait Checks
             return;
         }
         $required = array_intersect_key($this->required, $this->others());
+        $lost = [];
         foreach ($this->withRequired($chain, $required) as [$guard, $login]) {
             $isKept = ($guard !== $this && $guard->holds($login, $this->name))
                 || (!$login->isImpersonation && $guard->isRemembered(afterClearing: $guard === $this));
             if ($login->secret !== null && !$isKept) {
-                $this->guarded(fn () => $guard->records->end($login, Reason::IMPERSONATION_END));
+                $lost[] = [$guard->records, $login];
             }
         }
+        $this->guarded(fn () => $this->records->abandon($lost));
     }
 
     /** Whether the session has this login of this guard, or another guard than the leaving one requires it. */

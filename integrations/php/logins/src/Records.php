@@ -158,6 +158,19 @@ final class Records
         return $this->send('SESSION.END', $this->key($login), 'REASON', $reason) > 0;
     }
 
+    /**
+     * Ends what remains of a refused impersonation.
+     *
+     * @param list<array{Records, Login}> $chain the administrator's login first
+     */
+    public function abandon(array $chain): void
+    {
+        $words = array_merge(...array_map(fn (array $one) => [$one[0]->key($one[1]), $one[1]->user], $chain));
+        if ($words !== []) {
+            $this->send('SESSION.ABANDON', ...$words);
+        }
+    }
+
     /** Ends the records of a row in the list, and returns their number. */
     public function endDevice(User $user, string $id, array $guards, array $callers = []): ?int
     {

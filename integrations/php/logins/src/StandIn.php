@@ -23,6 +23,8 @@ final class StandIn implements Connection
     private array $records = [];
     /** @var array<string, true> */
     private array $ended = [];
+    /** @var array<string, true> the keys that their own browsers have ended or renamed */
+    private array $left = [];
     private int $created = 0;
 
     /** @param ?LoggerInterface $logger gets a warning at each login. Tests pass none. */
@@ -41,6 +43,9 @@ final class StandIn implements Connection
     private function run(string $command, string ...$words): mixed
     {
         $this->end(...array_keys(array_filter($this->records, fn (array $record) => $record['ends'] <= self::now())));
+        if ($command === 'SESSION.ABANDON') {
+            return $this->abandon(array_column(array_chunk($words, 2), 0));
+        }
         [$first, $second, $value] = array_splice($words, 0, self::WORDS[$command] ?? 1) + ['', '', ''];
         $options = ['CALLER' => [], 'RENAME' => []];
         while (($name = array_shift($words)) !== null) {
@@ -57,7 +62,7 @@ final class StandIn implements Connection
             'SESSION.DEVICES' => array_map(fn ($keys) => $this->row($keys, $options), $this->rows($first, $options)),
             'SESSION.ENDDEVICE' => $this->endDevice($first, $second, $options),
             'SESSION.ENDOTHERS', 'SESSION.DELUSER' => $this->endUser($first, $options),
-            'SESSION.END' => $this->end($first),
+            'SESSION.END' => $this->leave($first),
             'SESSION.LIST' => array_map(
                 fn (string $key) => [$key, $this->records[$key]['created'], $this->records[$key]['used']],
                 array_keys($this->matching($first, $options)),
@@ -153,7 +158,7 @@ final class StandIn implements Connection
         $count = $this->end(...array_diff(array_keys($this->matching($user, $options)), $kept));
         foreach ($options['RENAME'] as [$key, $newKey]) {
             $this->records[$newKey] = $this->records[$key];
-            $this->end($key);
+            $this->leave($key);
         }
 
         return $count;
@@ -166,6 +171,23 @@ final class StandIn implements Connection
             && array_filter($options['PREFIX'], fn (string $prefix) => str_starts_with($key, $prefix));
 
         return array_filter($this->records, $matches, ARRAY_FILTER_USE_BOTH);
+    }
+
+    private function leave(string $key): int
+    {
+        if (!isset($this->ended[$key])) {
+            $this->left[$key] = true;
+        }
+
+        return $this->end($key);
+    }
+
+    /** @param list<string> $keys */
+    private function abandon(array $keys): int
+    {
+        $left = array_filter($keys, fn (string $key) => isset($this->left[$key]));
+
+        return $this->end(...array_slice($keys, (array_key_last($left) ?? -1) + 1));
     }
 
     private function end(string ...$keys): int

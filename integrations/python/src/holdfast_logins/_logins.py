@@ -160,9 +160,6 @@ class Core:
 
     def check(self, login: Login, *, keeps_expiry: bool = True, address: str | None = None) -> bool:
         """Whether all records of the login exist."""
-        return all(self._check_each(login, keeps_expiry, address))
-
-    def _check_each(self, login: Login, keeps_expiry: bool, address: str | None) -> list[bool]:
         checks = [
             # With a TTL, the check of a new record does not count as the browser's return.
             Check(key, claim.user.id, claim.ttl_ms if claim.is_new else None, keeps_expiry)
@@ -171,13 +168,14 @@ class Core:
         # The earlier users must not learn where the browser goes under another user.
         if login.claims[-1].secret:
             checks[-1] = checks[-1]._replace(address=self._address(address))
-        return self.records.check(checks)
+        return all(self.records.check(checks))
 
     def _abandon(self, *logins: Login) -> None:
         """A refusal also deletes the "remember me" cookie, so no browser can present the administrator's record."""
         for login in logins:
             if login.is_impersonation:
-                self.drop(login, "impersonation-end")
+                # A transition record stays, because it stands for other logins too.
+                self.records.abandon(self.callers(login)[0 if login.claims[0].secret else 1 :])
 
     def exists(self, login: Login) -> bool:
         """Like `check`, for code that reads somebody else's session. It counts as no use, and changes nothing."""
@@ -190,21 +188,14 @@ class Core:
         keeps_expiry: bool = False,
         address: str | None = None,
         forget: Callable[[], None] | None = None,
-        is_copy: bool = False,
     ) -> bool:
         """
         `keeps_expiry` is for a request that does not renew its session. `forget` runs before a refusal is logged,
-        because an application's log filter may ask for the user. `is_copy` is for a socket's copy of a session. Its
-        refusal spares the records before the missing one, because the browser may have returned to them since.
+        because an application's log filter may ask for the user.
         """
-        found = self._check_each(login, keeps_expiry, address)
-        if all(found):
+        if self.check(login, keeps_expiry=keeps_expiry, address=address):
             return True
-        if is_copy:
-            for key in self._keys(login)[found.index(False) + 1 :]:
-                self.records.delete(key, "impersonation-end")
-        else:
-            self._abandon(login)
+        self._abandon(login)
         if forget:
             forget()
         if login.secrets:

@@ -6,7 +6,7 @@ import math
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from itertools import filterfalse
+from itertools import filterfalse, takewhile
 from threading import RLock
 from typing import Any
 
@@ -39,6 +39,8 @@ class MemoryRecords:
         self._admits_unknown = admits_unknown
         self._records: dict[str, _Record] = {}
         self._ended: set[str] = set()
+        self._left: set[str] = set()
+        """The keys that their own browsers have ended or renamed."""
         self._markers: set[str] = set()
         self._lock = RLock()
 
@@ -46,6 +48,7 @@ class MemoryRecords:
         with self._lock:
             self._records.clear()
             self._ended.clear()
+            self._left.clear()
             self._markers.clear()
 
     def _exists(self, key: str) -> bool:
@@ -80,7 +83,7 @@ class MemoryRecords:
             devices = [one for one in keys if not self._records[one].spec.state]
             devices.sort(key=lambda one: (one == key, self._records[one].accessed_ms))
             for surplus in [*older, *devices][: -limit.devices]:
-                self.delete(surplus)
+                self._end(surplus)
 
     def create(self, records: Sequence[NewRecord]) -> None:
         with self._lock:
@@ -112,16 +115,26 @@ class MemoryRecords:
             self.delete(key)
             return True
 
+    def _end(self, key: str) -> bool:
+        existed = self._exists(key)
+        self._records.pop(key, None)
+        self._ended.add(key)
+        return existed
+
     def delete(self, key: str, reason: str = "") -> bool:
         with self._lock:
-            existed = self._exists(key)
-            self._records.pop(key, None)
-            self._ended.add(key)
+            if existed := self._end(key):
+                self._left.add(key)
             return existed
+
+    def abandon(self, chain: Sequence[Caller]) -> None:
+        with self._lock:
+            for record in takewhile(lambda one: one.key not in self._left, reversed(chain)):
+                self._end(record.key)
 
     def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int:
         with self._lock:
-            return sum(self.delete(key) for key in self._keys(user, prefix) if key != except_key)
+            return sum(self._end(key) for key in self._keys(user, prefix) if key != except_key)
 
     def _rows(self, user: str, prefix: str, callers: Sequence[Caller]) -> list[list[str]]:
         rows: dict[object, list[str]] = {}
@@ -145,7 +158,7 @@ class MemoryRecords:
         with self._lock:
             self._require(callers)
             rows = self._rows(user, prefix, callers)
-            return sum(self.delete(key) for keys in rows if f"{prefix}{device_id}" in keys for key in keys)
+            return sum(self._end(key) for keys in rows if f"{prefix}{device_id}" in keys for key in keys)
 
     def end_others(self, user: str, prefix: str, callers: Sequence[Caller], new_key: str, reason: str) -> int:
         with self._lock:

@@ -182,6 +182,9 @@ class ServerRecords:
     def delete(self, key: str, reason: str) -> bool:
         return bool(self._send("SESSION.END", key, "REASON", _word(reason)))
 
+    def abandon(self, chain: Sequence[Caller]) -> None:
+        self._send("SESSION.ABANDON", *(word for record in chain for word in record))
+
     def delete_user(self, user: str, prefix: str, reason: str, except_key: str | None = None) -> int:
         words = ("SESSION.DELUSER", user, "PREFIX", prefix, *(("EXCEPT", except_key) if except_key else ()))
         return int(self._send(*words, "REASON", _word(reason)))

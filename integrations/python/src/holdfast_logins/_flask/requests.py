@@ -34,7 +34,6 @@ from .state import (
     failing_safely,
     forget_user,
     has_user,
-    is_session_copy,
     login_fields,
     note_session,
     note_session_after_login,
@@ -98,9 +97,7 @@ def _check(login: Login, has_session: bool) -> bool:
     if login != state.login:
         state.login, state.has_kept_expiry = None, has_session and not is_renewed_by_every_request()
         with _anonymously():
-            is_admitted = get_logins().admit(
-                login, keeps_expiry=state.has_kept_expiry, address=request.remote_addr, is_copy=is_session_copy()
-            )
+            is_admitted = get_logins().admit(login, keeps_expiry=state.has_kept_expiry, address=request.remote_addr)
         if not is_admitted:
             refuse()
             return False

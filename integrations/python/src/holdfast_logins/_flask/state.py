@@ -89,14 +89,10 @@ def note_session_for_next_event(app: Flask, **_: object) -> None:
         setattr(session, EXTENSION, dict(session))
 
 
-def is_session_copy() -> bool:
-    """Whether the session is a socket's copy of the one that the browser had when it connected."""
-    return _is_socket_event() and not hasattr(session, "sid")
-
-
 def change_session_id() -> None:
     # Flask's own sessions are cookies, which have no ID. Nor has the copy that Flask-SocketIO gives to its handlers.
-    if not is_session_copy() and (regenerate := getattr(current_app.session_interface, "regenerate", None)):
+    is_copy = _is_socket_event() and not hasattr(session, "sid")
+    if not is_copy and (regenerate := getattr(current_app.session_interface, "regenerate", None)):
         regenerate(session)
 
 

@@ -75,12 +75,15 @@ module Holdfast
 
         request = ActionDispatch::Request.new(@env)
         held = stored_logins(request.session, leaving, login)
-        [[leaving, login], *login.required].each do |name, one|
-          scope = Logins.settings.scopes.find { |other| other.name == name } or next
+        scopes = Logins.settings.scopes.index_by(&:name)
+        lost = [*login.required.reverse, [leaving, login]].flat_map do |name, one|
+          scope = scopes[name] or next []
           remembered = name != leaving && !one.across_scopes? && scope.remembered?(request)
           shared = held.filter_map { |other_name, other| other.shared_with(one) if other_name == name }
-          scope.records.end_from(one, [remembered ? 1 : 0, *shared].max)
+          # A transition record stays, because it stands for other logins too.
+          scope.records.callers(one).drop([remembered || !one.claims.first.secret ? 1 : 0, *shared].max)
         end
+        scopes[leaving].records.abandon(lost)
       end
 
       # Whether a scope's current login requires this login of that guard.

@@ -15,6 +15,8 @@ module Holdfast
       def initialize
         @entries = {}
         @ended = Set.new
+        # The keys that their own browsers have ended or renamed.
+        @left = Set.new
         @markers = Set.new
         @monitor = Monitor.new
       end
@@ -35,11 +37,11 @@ module Holdfast
         end
       end
 
-      def delete(key, _reason = nil)
-        @monitor.synchronize do
-          @entries.delete(key)
-          TRANSITION_KEY.match?(key) || !@ended.add?(key).nil?
-        end
+      def delete(key, _reason = nil) = @monitor.synchronize { remove(key).tap { |existed| @left << key if existed } }
+
+      def abandon(chain)
+        keys = chain.map(&:first).reverse
+        @monitor.synchronize { keys.take_while { |key| !@left.include?(key) }.each { |key| remove(key) } }
       end
 
       def delete_user(user, prefix, reason) = end_others(user, [prefix], [], [], reason)
@@ -57,13 +59,13 @@ module Holdfast
       def end_device(user, id, prefixes, callers)
         requiring(callers) do
           found = rows(user, prefixes, callers).select { |row| row.any? { |key, _| key[-32..] == id } }
-          found.flatten(1).count { |key, _| delete(key) }
+          found.flatten(1).count { |key, _| remove(key) }
         end
       end
 
       def end_others(user, prefixes, callers, renames, _reason)
         requiring(callers) do
-          count = (entries(user, *prefixes).keys - callers.map(&:first)).count { |key| delete(key) }
+          count = (entries(user, *prefixes).keys - callers.map(&:first)).count { |key| remove(key) }
           renames.each do |key, new_key|
             @entries[new_key] = @entries[key] || entry(user)
             delete(key)
@@ -78,6 +80,11 @@ module Holdfast
       private
 
       def now_ms = Time.now.to_r * 1000
+
+      def remove(key)
+        @entries.delete(key)
+        TRANSITION_KEY.match?(key) || !@ended.add?(key).nil?
+      end
 
       def entry(user, record = nil)
         ends_ms = now_ms + (record&.lifetime_ms || Float::INFINITY)
@@ -110,7 +117,7 @@ module Holdfast
         all = entries(own.user, own.record.limit_prefix)
         older = all.take_while { |other, _| other != key }.select { |_, one| one.state == 'pending' }
         ranked = older + all.reject { |_, one| one.state }.sort_by { |_, one| one.used_ms }
-        ranked.reverse.drop(own.record.limit - 1).each { |(other, _)| delete(other) } if own.record.limit
+        ranked.reverse.drop(own.record.limit - 1).each { |(other, _)| remove(other) } if own.record.limit
         own.state = nil
       end
 

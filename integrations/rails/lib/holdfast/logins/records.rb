@@ -71,12 +71,10 @@ module Holdfast
       end
 
       # Ends the records of the claim at this index and of those after it, and returns their keys.
-      # A transition record stays, because it stands for other logins too.
-      def end_from(login, index)
-        keys(login).drop(login.claims.first.secret ? index : [index, 1].max).each do |key|
-          @store.delete(key, 'impersonation-end')
-        end
-      end
+      def end_from(login, index) = keys(login).drop(index).each { |key| @store.delete(key, 'impersonation-end') }
+
+      # Ends what remains of a refused impersonation. It takes pairs of a key and a user, the administrator's first.
+      def abandon(chain) = chain.any? && @store.abandon(chain)
 
       # Logs out. Returns false if somebody else had already ended the login.
       def finish(login, reason)

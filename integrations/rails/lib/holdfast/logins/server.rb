@@ -41,6 +41,7 @@ module Holdfast
       end
 
       def delete(key, reason) = call('SESSION.END', key, *option('REASON', reason)) == 1
+      def abandon(chain) = call('SESSION.ABANDON', *chain.flatten)
       def set?(key) = call('EXISTS', key) == 1
       def set(key) = call('SET', key, now)
       def delete_user(user, prefix, reason) = call('SESSION.DELUSER', user, 'PREFIX', prefix, *option('REASON', reason))

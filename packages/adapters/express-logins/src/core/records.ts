@@ -139,8 +139,9 @@ export class Records {
 
   /** Ends the records of an impersonation whose session is emptied, which would otherwise stay in their users' lists. */
   async abandon(chain: readonly Login[]): Promise<void> {
-    const lost = chain.length > 1 ? chain.filter(({ isRemembered }) => !isRemembered) : [];
-    await Promise.all(lost.map((login) => this.delete(login, 'impersonation-end')));
+    const lost = chain.length > 1 ? chain.filter(({ secret, isRemembered }) => secret && !isRemembered) : [];
+    if (lost.length > 0)
+      await this.send('SESSION.ABANDON', ...lost.flatMap((login) => [this.keyOf(login), login.user]));
   }
 
   /** Replaces the TTLs of the records. A transition record keeps its own. */

@@ -32,6 +32,7 @@ const kindOf = (key: string) => kinds[key.at(-ID_LENGTH) as keyof typeof kinds];
 export function standIn(admitsUnknown: boolean): Send {
   const records = new MemoryRecords(admitsUnknown);
   return async (command, first = '', ...rest) => {
+    if (command === 'SESSION.ABANDON') return records.abandon([first, ...rest].filter((_, at) => at % 2 === 0));
     const [second = '', value = ''] = rest;
     const options = optionsOf(rest.slice(command === 'SESSION.CREATE' ? 2 : /CHECK|ENDDEVICE/.test(command) ? 1 : 0));
     const { CALLER: callers = [], RENAME: [key = '', newKey = ''] = [] } = options;
@@ -40,7 +41,7 @@ export function standIn(admitsUnknown: boolean): Send {
     if (command === 'SESSION.CREATE') return records.create(first, second, value, options);
     if (command === 'SESSION.CHECK') return Number(records.check(first, second, options.PX === undefined));
     if (command === 'EXISTS') return Number(records.has(first));
-    if (command === 'SESSION.END') return records.end([first]);
+    if (command === 'SESSION.END') return records.leave(first);
     if (command === 'SESSION.ENDDEVICE')
       return records.end(records.keysOf(first).filter((one) => one.slice(-ID_LENGTH) === second));
     if (command === 'SESSION.ENDOTHERS') records.rename(key, newKey, first);
@@ -61,6 +62,8 @@ class MemoryRecords {
   /** In the order of their last use. */
   readonly #entries = new Map<string, Entry>();
   readonly #ended = new Set<string>();
+  /** The keys that their own browsers have ended or renamed. */
+  readonly #left = new Set<string>();
   readonly #admitsUnknown: boolean;
   #created = 0;
 
@@ -97,6 +100,15 @@ class MemoryRecords {
     return keys.filter((key) => this.#entries.delete(key)).length;
   }
 
+  leave(key: string): number {
+    if (this.has(key)) this.#left.add(key);
+    return this.end([key]);
+  }
+
+  abandon(keys: readonly string[]): number {
+    return this.end(keys.slice(keys.findLastIndex((key) => this.#left.has(key)) + 1));
+  }
+
   create(key: string, user: string, value = '{}', { DEVICE, LIFETIME, LIMIT, PENDING, MACHINE }: Options = {}): Entry {
     const [{ agent = '', address = '' }, nowMs] = [JSON.parse(value), Date.now()];
     this.#created += 1;
@@ -126,6 +138,6 @@ class MemoryRecords {
 
   rename(key: string, newKey: string, user: string): void {
     this.#entries.set(newKey, this.#entries.get(key) ?? this.create(key, user));
-    this.end([key]);
+    this.leave(key);
   }
 }

@@ -3,7 +3,7 @@ import { Refusal } from '../../execution/interruptions.ts';
 import { type KeyCommand, readsKey } from '../call.ts';
 import type { DatabaseCommand } from '../definition.ts';
 import { devices, endOneDevice, endOtherDevices } from './devices.ts';
-import { check, checkEarly, create, end, rename } from './login-records.ts';
+import { abandon, check, checkEarly, create, end, rename } from './login-records.ts';
 import { deleteUser, list, replyIfUnchanged, setUser } from './users.ts';
 
 const shared = { kind: 'database', access: 'write', isShared: true } as const;
@@ -12,6 +12,7 @@ export const sessionCommands: readonly DatabaseCommand[] = [
   { ...shared, name: 'session.create', arity: -4, run: create },
   { ...shared, name: 'session.check', arity: -3, runEarly: checkEarly, run: check },
   { ...shared, name: 'session.end', arity: -2, run: end },
+  { kind: 'database', name: 'session.abandon', access: 'write', arity: -3, run: abandon },
   { kind: 'database', name: 'session.rename', access: 'write', arity: 4, run: rename },
   { ...shared, name: 'session.setuser', arity: -3, runEarly: replyIfUnchanged, run: setUser },
   { kind: 'database', name: 'session.list', access: 'read', arity: -2, run: list },

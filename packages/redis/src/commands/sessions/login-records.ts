@@ -1,5 +1,6 @@
 /** The commands on one login record, which is a key that a framework's package keeps for each login. */
 import {
+  abandonRecords,
   addressIn,
   checkRecord,
   createRecord,
@@ -129,6 +130,15 @@ export async function end(database: Database, args: readonly Buffer[]): Promise<
   database.noteWrite();
   const { deleted } = await database.requester.execute<'delete'>({ type: 'delete', ids: [id] }, reason);
   return deleted;
+}
+
+export async function abandon(database: Database, args: readonly Buffer[]): Promise<Reply> {
+  if (args.length % 2 === 0) throw new ReplyError(`${SYNTAX_ERROR}: give each key with its user`);
+  const chain = args.flatMap((key, at) =>
+    at % 2 === 1 ? { id: idIn(key, database, 'session.abandon'), user: userIn(args[at + 1]) } : [],
+  );
+  database.noteWrite();
+  return await abandonRecords(database.requester, chain).catch(fail);
 }
 
 export async function rename(database: Database, args: readonly Buffer[]): Promise<Reply> {

@@ -230,8 +230,7 @@ final class LoginChain {
   /** If the chain is an impersonation, ends its records, which would otherwise stay in their users' lists. */
   private void endImpersonation(List<Login> logins, Predicate<Login> isSpared) {
     if (logins.size() < 2) return;
-    var lost = logins.stream().filter(Login::hasSecret).filter(isSpared.negate());
-    lost.forEach(login -> records.end(login, Reasons.IMPERSONATION_END));
+    records.abandon(logins.stream().filter(Login::hasSecret).filter(isSpared.negate()).toList());
   }
 
   private static void logRefusal(Login login) {

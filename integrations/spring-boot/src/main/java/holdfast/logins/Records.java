@@ -140,6 +140,12 @@ final class Records {
     return entries.stream().mapToLong(entry -> endKey(entry.key(), reason)).sum() == entries.size();
   }
 
+  /** Ends what remains of a refused impersonation. The administrator's login comes first. */
+  void abandon(List<Login> chain) {
+    var entries = chain.stream().flatMap(login -> entriesOf(login).stream());
+    if (!chain.isEmpty()) number("SESSION.ABANDON", entries.flatMap(entry -> wordsOf(entry).stream()).toList());
+  }
+
   /** Ends the logins of a row in the list, and returns whether the user had it. The last caller is the user's. */
   boolean endDevice(Identity identity, List<Login> callers, String id) {
     var own = callers.get(callers.size() - 1);

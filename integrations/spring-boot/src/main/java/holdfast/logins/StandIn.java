@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -64,11 +65,17 @@ final class StandIn implements Server {
 
   private final Map<String, Entry> entries = new LinkedHashMap<>();
   private final Set<String> ended = new HashSet<>();
+  /** The keys that their own browsers have ended or renamed. */
+  private final Set<String> left = new HashSet<>();
 
   @Override
   public synchronized @Nullable Object send(String name, String... words) {
     var command = new Command(name, words);
     end(entries.keySet().stream().filter(key -> entries.get(key).isOver()));
+    if (name.equals("SESSION.ABANDON")) {
+      var keys = IntStream.iterate(words.length - 2, at -> at >= 0, at -> at - 2).mapToObj(at -> words[at]);
+      return end(keys.takeWhile(key -> !left.contains(key)));
+    }
     if (name.equals("SESSION.DEVICES")) return rows(command).stream().map(keys -> row(keys, command)).toList();
     for (var caller : command.all("CALLER")) if (!admit(caller.get(0), caller.get(1))) throw new NoLogin();
     return switch (name) {
@@ -99,10 +106,10 @@ final class StandIn implements Server {
       case "SESSION.DELUSER", "SESSION.ENDOTHERS" -> {
         long count = end(keysOf(words[0], command).filter(key -> !command.isCaller(key)));
         for (var keys : command.all("RENAME")) entries.put(keys.get(1), entries.get(keys.get(0)));
-        end(command.all("RENAME").stream().map(keys -> keys.get(0)));
+        for (var keys : command.all("RENAME")) leave(keys.get(0));
         yield count;
       }
-      case "SESSION.END" -> end(Stream.of(words[0]));
+      case "SESSION.END" -> leave(words[0]);
       default -> throw new LoginsException("the transition needs a server, but the URL is memory://.");
     };
   }
@@ -130,6 +137,11 @@ final class StandIn implements Server {
       end(all.stream().limit(Math.max(0, all.size() + 1 - Integer.parseInt(creation.get("LIMIT")))));
     }
     entries.get(key).state = "";
+  }
+
+  private long leave(String key) {
+    if (!ended.contains(key)) left.add(key);
+    return end(Stream.of(key));
   }
 
   private long end(Stream<String> keys) {
