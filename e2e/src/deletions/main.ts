@@ -86,6 +86,8 @@ try {
   await check('SESSION.DELUSER', () => operator.call('SESSION.DELUSER', USER, 'PREFIX', PREFIX));
   await fill(sparedCount, (at) => `${DATABASE_5}other:${at}`);
   print(`the user now has ${sparedCount} keys in database 5`);
+  // The logins so far have written the transition's marker, which a deletion by age would count.
+  await app.del(PREFIX.replace(/login:$/, 'transition'));
   await check('by age in database 0', (time) => holdfast(`delete --db 0 --created-before ${time}`));
   await check('by user in database 0', () => holdfast(`delete --db 0 --user ${USER}`));
   await check('SESSION.DELUSER with EXCEPT', (_, kept) => operator.call('SESSION.DELUSER', USER, 'EXCEPT', kept), 1);
