@@ -55,6 +55,16 @@ describe("the applications of a user's sessions", () => {
     assert.deepEqual(groupsOf(...entries), ['0 sess:', '0 shop: shop:sess:', '0 shop:@acme:sess:']);
   });
 
+  it('are one although some IDs hide the end of their prefix, or seem to begin with a name', () => {
+    const countOf = (...keys: string[]) => groupsOf(...keys.map((key): Entry => [key])).length;
+    const [plain, dashed] = ['A'.repeat(32), `${'A'.repeat(31)}-`];
+    assert.equal(countOf(`sessions${plain}`, `sessions${dashed}`), 1);
+    assert.equal(countOf(`shop_${plain}`, `shop_${plain.slice(1)},`), 1);
+    assert.equal(countOf(`sess:${plain}1234`, `sess:shop${plain}`, `sess:blog${plain}`), 1);
+    assert.equal(countOf(`php:abcde${'v'.repeat(43)}`, `php:fghij${'v'.repeat(43)}`), 1);
+    assert.equal(countOf(plain, `shop_${plain}`, `blog_${plain}`, `shop_eu_${plain}`, `a:${plain.slice(2)}`), 5);
+  });
+
   it("omit impersonations, an import's records, and a package's sessions beside login records", () => {
     const packaged = ['sess:1', { 'holdfast:shop:': {} }] as const;
     const others = [record('blog:', [], 0, 'i'), ['\u0010import:1'], packaged, ['sess:2']] as const;

@@ -22,7 +22,7 @@ interface Prefixes {
   /** A thief could begin an impersonation in another tenant, so these count for no application. */
   readonly impersonated: Set<string>;
   /** For each prefix of other sessions, whether a login package keeps its state in one of them. */
-  readonly sessions: Map<string, boolean>;
+  readonly sessions: Map<string, { readonly hasPackage: boolean; readonly keyLength: number }>;
 }
 
 /** Collects the sessions of one user ID. A session may be added again, with its data. */
@@ -41,7 +41,8 @@ export class ApplicationSurvey {
     const record = loginKeyOf(key);
     if (record === undefined) {
       const prefix = prefixOfSession(key.startsWith(BYTES_SIGN) ? key.slice(1) : key);
-      seen.sessions.set(prefix, seen.sessions.get(prefix) || packageField.test(textOf(data)));
+      const hasPackage = seen.sessions.get(prefix)?.hasPackage || packageField.test(textOf(data));
+      seen.sessions.set(prefix, { hasPackage, keyLength: key.length });
     } else if (record.kind === 'impersonation') {
       seen.impersonated.add(record.applicationPrefix);
     } else {
@@ -64,9 +65,13 @@ export class ApplicationSurvey {
       const longestFirst = [...guards.keys()].sort().reverse();
       for (const prefix of [...sessions.keys()].sort()) {
         // A package's session logs nobody in without its record, which already counts for its application.
-        if (hasRecords && sessions.get(prefix)) continue;
+        if (hasRecords && sessions.get(prefix)?.hasPackage) continue;
         const owner = longestFirst.find((guard) => isWithin(prefix, guard));
-        const group = groups.find((each) => owner !== undefined && each.guards.includes(owner));
+        const group = groups.find((each) =>
+          owner === undefined
+            ? each.sessionPrefixes.some((shorter) => differByChance(shorter, prefix, sessions))
+            : each.guards.includes(owner),
+        );
         if (group?.sessionPrefixes.push(prefix) === undefined) groups.push({ guards: [], sessionPrefixes: [prefix] });
       }
       return groups.map((group) => ({
@@ -107,6 +112,12 @@ function groupsOf(guards: Prefixes['guards']): string[][] {
 /** An application's prefix is its own, except for what follows a tenant's mark. */
 function isWithin(sessionPrefix: string, guard: string): boolean {
   return guard !== '' && sessionPrefix.startsWith(guard) && !sessionPrefix.includes('@', guard.length);
+}
+
+/** Without a colon, the characters of an ID decide where its prefix seems to end. They do not change the key's length. */
+function differByChance(shorter: string, longer: string, sessions: Prefixes['sessions']): boolean {
+  if (!longer.startsWith(shorter) || longer.includes(':', shorter.length)) return false;
+  return sessions.get(shorter)?.keyLength === sessions.get(longer)?.keyLength;
 }
 
 /** It is one of the prefixes, or does not end in a letter or digit. */

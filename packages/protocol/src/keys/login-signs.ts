@@ -15,7 +15,7 @@ export const packageField = /holdfast[_.:]/;
 const RANDOM_LENGTH_MIN = 16;
 /** The forms of the IDs that frameworks and stores generate. */
 const USUAL_ID =
-  '(?:[\\w-]{32}|[\\w-]{43}|[\\w-]{64}|[A-Za-z\\d]{26}|[A-Za-z\\d]{40}|[\\da-f]{8}(?:-[\\da-f]{4}){4}[\\da-f]{8})$';
+  '(?:[\\w-]{32}|[\\w-]{43}|[\\w-]{64}|[A-Za-z\\d]{26}|[A-Za-z\\d]{40}|[a-v\\d]{48}|[\\da-f]{8}(?:-[\\da-f]{4}){4}[\\da-f]{8})$';
 /** What can precede an ID after the last colon. The first match counts, so no part of a usual ID passes for a name. */
 const namesBeforeId = [
   `^(?=[\\da-f]+$|${USUAL_ID})`,
