@@ -109,6 +109,18 @@ describe('delete --user', () => {
     assert.deepEqual(await outcomeOf('delete --user 42'), [0, '3']);
   });
 
+  it("ends a session from before the package, if other users' sessions show that its store has that package", async () => {
+    const saveOthers = (prefix: string, field: string, user: string | null = '7') =>
+      client.store(`${prefixOf(1)}${prefix}${hex(32)}`, { [field]: {} }, user === null ? {} : { user });
+    await Promise.all([logIn('shop:', 0, 't'), saveSession('sess:', 1)]);
+    await saveOthers('sess:', 'holdfast:blog:');
+    await saveOthers('sess:shop:', 'holdfast:shop:');
+    await saveOthers('sess:', 'holdfast:shop:', null);
+    assert.deepEqual(await outcomeOf('delete --user 42'), [2, '']);
+    await saveOthers('sess:', 'holdfast:shop:');
+    assert.deepEqual(await outcomeOf('delete --user 42'), [0, '2']);
+  });
+
   it('ends several with --all, as do the calls that never refuse', async () => {
     const http = (query: string) =>
       fetch(`http://${server.node.http}/v1/sessions?user=42${query}`, { method: 'DELETE' });
