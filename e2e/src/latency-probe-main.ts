@@ -33,7 +33,7 @@ process.on('message', () => {
 await inParallel(sessions, 100, (number) => client.store(`probe-${number}`, data));
 process.send?.('runs');
 const startMs = nowMs();
-for (let number = 0; !isStopped; ) {
+for (let number = 0; !isStopped;) {
   // As many as are due by now: a timer is never late by just as much as it was set.
   for (; startMs + number * everyMs <= nowMs(); number += 1) {
     const one = measure(number, startMs + number * everyMs).finally(() => open.delete(one));

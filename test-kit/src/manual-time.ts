@@ -29,7 +29,7 @@ export class ManualTime implements Disposable {
   }
 
   async advance(durationMs: number): Promise<void> {
-    for (const endMs = this.#nowMs + durationMs; this.#nowMs < endMs; ) {
+    for (const endMs = this.#nowMs + durationMs; this.#nowMs < endMs;) {
       this.#nowMs += 1;
       for (const [timer, { atMs, callback }] of this.#pending) {
         if (atMs > this.#nowMs) continue;

@@ -22,7 +22,7 @@ export async function measureFailover(row: Row, system: RunningSystem, kills: nu
       timeoutMs: 30_000,
     });
     await writer.store('failover', kill);
-    for (const untilMs = performance.now() + READ_MS; performance.now() < untilMs; ) {
+    for (const untilMs = performance.now() + READ_MS; performance.now() < untilMs;) {
       await sleep(2);
       await reader.getRaw('failover');
     }

@@ -107,7 +107,7 @@ export class RedisConnection {
 
   #receive(bytes: Buffer): void {
     try {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const reader = this.#exchanges[0]?.reader;
         if (reader === undefined) throw new Error(`unexpected reply: ${bytes.toString('latin1', at, at + 200)}`);
         at = reader.read(bytes, at);

@@ -35,7 +35,7 @@ export async function compareCosts(keys: number, previousClone: string): Promise
   let requests = 0;
   try {
     await sendRequests(connections, keys, WARM_UP_WINDOWS * WINDOW_MS);
-    for (let before = await Promise.all(nodes.map(usageOf)); windows.length < WINDOWS; ) {
+    for (let before = await Promise.all(nodes.map(usageOf)); windows.length < WINDOWS;) {
       requests += await sendRequests(connections, keys, WINDOW_MS);
       const after = await Promise.all(nodes.map(usageOf));
       windows.push(after.map((usage, at) => difference(usage, before[at] ?? assert.fail())));

@@ -23,7 +23,7 @@ async function read(path: string): Promise<LogFile> {
   const bytes = await readFile(path);
   const segmentId = bytes.subarray(8, 16);
   const records: { from: number; to: number }[] = [];
-  for (let from = HEADER_BYTES; isRecord(bytes, from, segmentId); ) {
+  for (let from = HEADER_BYTES; isRecord(bytes, from, segmentId);) {
     const sizeBytes = RECORD_HEADER_BYTES + bytes.readUInt32LE(from + 8) + bytes.readUInt32LE(from + 12);
     const to = from + Math.ceil(sizeBytes / 8) * 8;
     records.push({ from, to });

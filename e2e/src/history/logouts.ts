@@ -45,7 +45,7 @@ export class Logouts implements AsyncDisposable {
     const devices: string[] = [];
     let completeSince = 0;
     for (let user = 0; user < USERS; user += 1) {
-      for (let cursor: string | null | undefined; cursor !== null; ) {
+      for (let cursor: string | null | undefined; cursor !== null;) {
         const page = await client.endedSessions(`${USER_PREFIX}${user}`, { limit: 2_000, cursor });
         devices.push(...page.items.map(({ device }) => device ?? assert.fail('an ending has no device')));
         completeSince = Math.max(completeSince, page.completeSince ?? assert.fail('the history is off'));

@@ -81,7 +81,7 @@ async function writeInTurns({ clusters }: Pair, inFlight: number, seconds: numbe
   const sideOf = (cluster: ReadCluster) => ({ cluster, writesMs: [] as number[], turnsMs: 0 });
   const [plain, leased] = [sideOf(clusters[0]), sideOf(clusters[1])];
   const before = await leased.cluster.readCounts();
-  for (const endMs = performance.now() + 1_000 * seconds; performance.now() < endMs; ) {
+  for (const endMs = performance.now() + 1_000 * seconds; performance.now() < endMs;) {
     for (const side of [plain, leased, leased, plain]) {
       const writes = Array.from({ length: inFlight }, () => () => timed(side.writesMs, () => side.cluster.write()));
       await side.cluster.reading(async () => {

@@ -166,7 +166,7 @@ async function runWithoutDescriptors(limitBytes: number): Promise<void> {
   await using client = new Client({ nodes: [address], timeoutMs: 2_000 });
   const ids: string[] = [];
   const write = async (count: number): Promise<void> => {
-    for (const untilMs = performance.now() + 15_000; ids.length < count && performance.now() < untilMs; ) {
+    for (const untilMs = performance.now() + 15_000; ids.length < count && performance.now() < untilMs;) {
       const id = `descriptors:${ids.length}`;
       await client.store(id, randomBytes(500_000)).then(
         () => ids.push(id),

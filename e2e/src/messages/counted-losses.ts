@@ -37,7 +37,7 @@ export async function countsDuring<T>(
   );
   let isOver = false;
   const poll = async (): Promise<void> => {
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       isLast = isOver;
       await sleep(POLL_MS);
       await Promise.all(readers.map((read) => read()));

@@ -43,7 +43,7 @@ export class Tally {
 
   /** Gives up after `withinMs`. */
   async settled(withinMs: number): Promise<this> {
-    for (const untilMs = performance.now() + withinMs; this.open > 0 && performance.now() < untilMs; ) await sleep(20);
+    for (const untilMs = performance.now() + withinMs; this.open > 0 && performance.now() < untilMs;) await sleep(20);
     return this;
   }
 

@@ -49,7 +49,7 @@ async function outrun(
 ): Promise<string> {
   const credentials = [first];
   async function keepStepping(): Promise<void> {
-    for (let next: string | null | undefined = first; next && credentials.length < STEPS_MAX; ) {
+    for (let next: string | null | undefined = first; next && credentials.length < STEPS_MAX;) {
       next = await step(next);
       if (next) credentials.push(next);
     }

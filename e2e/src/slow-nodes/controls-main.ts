@@ -67,7 +67,7 @@ async function slowAllDisks({ voters, disks }: Scene): Promise<void> {
 }
 
 async function slowEachLeader({ site, disks }: Scene): Promise<void> {
-  for (const untilMs = performance.now() + longMs; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + longMs; performance.now() < untilMs;) {
     const leader = await leaderOf(site);
     await using _ = await disks.slow(leader.node.pid ?? assert.fail(), 300);
     while (performance.now() < untilMs && (await leaderOf(site)) === leader) await sleep(500);

@@ -36,7 +36,7 @@ describe('the history of all users', () => {
 
   async function pages({ native }: TokenHolder, options: HistorySinceOptions): Promise<(readonly HistoryItem[])[]> {
     const all = [];
-    for (let cursor: string | null | undefined; cursor !== null; ) {
+    for (let cursor: string | null | undefined; cursor !== null;) {
       const page = await native.endedSessionsSince(since, { limit: 10_000, ...options, cursor });
       assert.ok(page.isComplete);
       all.push(page.items);

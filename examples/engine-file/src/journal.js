@@ -47,7 +47,7 @@ export function decodeBatches(file) {
 /** @param {Buffer} body */
 function decodeOperations(body) {
   const operations = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     const keyFrom = at + OPERATION_HEAD_BYTES;
     const keyTo = keyFrom + body.readUInt32LE(at + 1);
     const valueTo = keyTo + body.readUInt32LE(at + 5);

@@ -283,7 +283,7 @@ describe('scheduled backups', () => {
     /** Lets the schedule poll twice, then waits until it has reported `count` states and no backup is running. */
     const poll = async (count = 1) => {
       // A poll that takes no backup reads the clock at most twice.
-      for (const target = clockReads + 3; clockReads < target; ) await setTimeout(10);
+      for (const target = clockReads + 3; clockReads < target;) await setTimeout(10);
       while (states.length < count || states.at(-1)?.endsWith('running')) await setTimeout(10);
     };
 

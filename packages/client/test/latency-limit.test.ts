@@ -50,7 +50,7 @@ function newClient(completesAtMs: (nowMs: number) => number, hasLimit = true) {
   }
 
   function run(durationMs: number, perSecond: number): typeof counts {
-    for (const endMs = nowMs + durationMs; nowMs < endMs; ) step((perSecond * STEP_MS) / 1_000);
+    for (const endMs = nowMs + durationMs; nowMs < endMs;) step((perSecond * STEP_MS) / 1_000);
     return counts;
   }
   return { connection, probes, run };

@@ -67,7 +67,7 @@ describe('a pending write on a node that the client leaves, and that answers eve
     withThresholds({ 'client.lagMs': 20, 'client.probeAfterMs': 60_000 }, () =>
       assertFollows([next], async (client) => {
         old.delayMs = 120;
-        for (const before = next.got.length; next.got.length === before; ) await client.store('a', 1);
+        for (const before = next.got.length; next.got.length === before;) await client.store('a', 1);
       }),
     ));
 });

@@ -63,7 +63,7 @@ describe('unhandled rejections', () => {
     });
     for (let round = 0; round < 6; round += 1) {
       const node = nodes[round % 2];
-      for (const target = done + 24 + 5 * round; done < target; ) await clock.pass(5);
+      for (const target = done + 24 + 5 * round; done < target;) await clock.pass(5);
       node?.kill();
       // In the third round both are away.
       if (round === 2) nodes[1]?.kill();

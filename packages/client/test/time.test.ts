@@ -50,7 +50,7 @@ describe('deadlines under fake timers and a blocked event loop', () => {
     await client.count();
     const response = client.count({}, { timeoutMs: 400 });
     await node.received(2);
-    for (const end = performance.now() + 800; performance.now() < end; );
+    for (const end = performance.now() + 800; performance.now() < end;);
     assert.equal(await response, 7);
   });
 });

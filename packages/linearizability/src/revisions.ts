@@ -67,7 +67,7 @@ function findBackward(sightings: readonly Sighting[]): RevisionConflict | undefi
   let highest: Sighting | undefined;
   let seen = 0;
   for (const { operation, rev } of writes) {
-    for (let next = byReturn[seen]; next !== undefined && next.operation.returnNs < operation.callNs; ) {
+    for (let next = byReturn[seen]; next !== undefined && next.operation.returnNs < operation.callNs;) {
       if (highest === undefined || next.rev > highest.rev) highest = next;
       seen += 1;
       next = byReturn[seen];

@@ -76,7 +76,7 @@ export function promote(
 export async function applyLimit(requester: Requester, login: Login, read: Read = fewRecordsOf): Promise<boolean> {
   const { id, user, limit, wasPending } = login;
   const prefix = limit?.prefix ?? '';
-  for (let failures = 0; !limitAttempts.isReachedBy(failures); ) {
+  for (let failures = 0; !limitAttempts.isReachedBy(failures);) {
     const own = await readOwn(requester, id, user);
     if (own === undefined || (wasPending && stateOf(own) !== 'pending')) return own !== undefined;
     const records = limit === null ? [] : await read(requester, user, prefix);
@@ -155,7 +155,7 @@ export async function evictInBatches(requester: Requester, own: Own, surplus: re
   const unchanged = storeCommand(own.id, own.data, { user: own.user, keepTtl: true });
   let { revision } = own.metadata;
   for (let from = 0; from < surplus.length; from += evictionsPerWrite.value) {
-    for (let batch = surplus.slice(from, from + evictionsPerWrite.value); batch.length > 0; ) {
+    for (let batch = surplus.slice(from, from + evictionsPerWrite.value); batch.length > 0;) {
       const stored = (await evict(requester, revision, unchanged, batch)).results.at(-1);
       if (stored?.operation === 'store') {
         revision = stored.answer.revision;

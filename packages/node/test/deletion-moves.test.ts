@@ -50,7 +50,7 @@ describe('a deletion by filter, while sessions get new IDs', () => {
 
   /** Gives a session new IDs until a list has it on its first page. */
   async function moveToFront(id: string, filter: ListFilter): Promise<string> {
-    for (let current = id; ; ) {
+    for (let current = id; ;) {
       const next = `s:${serial++}`;
       if ((await app.regenerate(current, next)) === undefined) return current;
       current = next;

@@ -29,7 +29,7 @@ function hasUnappliedConfChange(core: Core): boolean {
 
 /** Whether the entries in (`after`, `last`] include a configuration change. Also true if they were compacted. */
 function hasConfChange(core: Core, after: LogIndex, last: LogIndex): boolean {
-  for (let low = after + 1; low <= last; ) {
+  for (let low = after + 1; low <= last;) {
     const entries = core.log.slice(low, last + 1, SCAN_BYTES);
     if (entries === undefined || entries.length === 0) return true;
     if (entries.some(({ type }) => isConfChange(type))) return true;

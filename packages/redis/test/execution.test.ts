@@ -67,7 +67,7 @@ describe('Redis execution through followers of a leader without a Redis listener
 
   it('keeps a counter exact under a pipelined lock', async () => {
     const count = async (client: Redis): Promise<void> => {
-      for (let done = 0; done < 15; ) {
+      for (let done = 0; done < 15;) {
         const [locked, n] = (await repliesOf(client.pipeline().set('lock', 1, 'NX').get('n'))) ?? [];
         if (locked === null) continue;
         await client
@@ -107,7 +107,7 @@ describe('Redis execution through followers of a leader without a Redis listener
     assert.deepEqual(await repliesOf(redis.multi().keys('p:7')), [['p:7']]);
     const page = `local page = redis.call('scan', ARGV[1], 'match', 'p:*') return {page[1], redis.call('del', unpack(page[2]))}`;
     const deleted: number[] = [];
-    for (let cursor = '0'; deleted.length === 0 || cursor !== '0'; ) {
+    for (let cursor = '0'; deleted.length === 0 || cursor !== '0';) {
       const [next, count] = (await (deleted.length % 2 ? redis : other).eval(page, 0, cursor)) as [string, number];
       cursor = next;
       deleted.push(count);

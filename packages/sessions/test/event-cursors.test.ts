@@ -42,7 +42,7 @@ function readAll(
   touches: boolean,
 ): SessionEvent[] {
   const all: SessionEvent[] = [];
-  for (let position = from; ; ) {
+  for (let position = from; ;) {
     const { events, next } = machine.events(position, { touches }, page);
     if (events.length === 0 && next.revision > machine.revision) return all;
     all.push(...events);

@@ -168,7 +168,7 @@ class Pair {
     page: { readonly events: number; readonly bytes: number },
   ): SessionEvent[] {
     const all: SessionEvent[] = [];
-    for (let position = from; position.revision <= this.model.revision; ) {
+    for (let position = from; position.revision <= this.model.revision;) {
       const { events, next } = this.log.read(position, filter, page, this.model.revision);
       assert.ok(events.length <= page.events && isBefore(position, next));
       all.push(...events);

@@ -182,7 +182,7 @@ class LogWriter {
     this.sessions(5);
     const begin = { type: 'restore-begin', restoreId, mode, deletedAfter } as const;
     const copy = (): void => {
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         const reply = this.#run({ type: 'restore-copy', restoreId });
         isDone = !reply?.ok || Object(reply.answer).isDone;
       }

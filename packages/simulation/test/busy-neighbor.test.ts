@@ -169,7 +169,7 @@ describe('sessions beside bulk work, through a proxy', () => {
       let scriptsBefore: number | undefined;
       const deletions = range(4).map(async (at) => {
         await cluster.world.scheduler.sleep(at);
-        for (const client = connectRedis(machine); scriptsBefore === undefined; ) await sessions.DEL(client);
+        for (const client = connectRedis(machine); scriptsBefore === undefined;) await sessions.DEL(client);
       });
       await cluster.run(10);
       for (const words of [['MULTI'], ['INCR', 'visits'], ['HGETALL', 'large']]) void mixed.send(...words);

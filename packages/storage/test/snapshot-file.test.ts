@@ -279,7 +279,7 @@ describe('the envelope of snapshot files', () => {
   function splitFrames(bytes: Uint8Array): Uint8Array[] {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const payloads: Uint8Array[] = [];
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + 20 + view.getUint32(at + 12, true);
       payloads.push(bytes.slice(at + 20, end));
       at = end;

@@ -55,7 +55,7 @@ export function* sortedChunks(
 ): Generator<Cursor> {
   const { entries } = table.changes;
   for (const list of lists) {
-    for (let from = 0; from < list.length; ) {
+    for (let from = 0; from < list.length;) {
       const chunk: Address[] = [];
       let keyBytes = 0;
       const first = from;

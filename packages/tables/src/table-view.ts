@@ -134,7 +134,7 @@ export class TableView {
       const cursor = await this.#cursorIn(partition, range, runs, pacer);
       const others = join && (await join.#cursorIn(partition, range, joinedRuns, pacer));
       let [row, other] = [cursor.next(), others?.next()];
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         const keyBytes = row === undefined ? undefined : row.valueAt - row.keyAt;
         const order = row === undefined || other === undefined ? 1 : other.compare(row);
         if (row === undefined || (to !== undefined && row.compareKey(to) >= 0)) isDone = true;

@@ -31,7 +31,7 @@ export function encode(tag: number, ...parts: readonly Uint8Array[]): Uint8Array
 /** Decodes consecutive elements. @throws {RangeError} if the bytes are malformed */
 export function decode(bytes: Uint8Array): Element[] {
   const elements: Element[] = [];
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const tag = bytes[start] ?? 0;
     let at = start + 1;
     let length = bytes[at++] ?? 0xff;

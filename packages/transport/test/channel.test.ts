@@ -46,7 +46,7 @@ for (const [name, pair] of Object.entries(connections)) {
     it('keeps the order of 10,000 small frames sent in turns of changing size', async () => {
       const { near, far } = await pair();
       const received = frames(far, 10_000);
-      for (let at = 0; at < 10_000; ) {
+      for (let at = 0; at < 10_000;) {
         for (let inTurn = at % 97; inTurn >= 0 && at < 10_000; inTurn--, at++) near.send(Buffer.from(String(at)));
         await new Promise(setImmediate);
       }

@@ -137,7 +137,7 @@ export class FailureDetector {
   async #isBetter(other: Connection, suspect: Connection, suspicion: Suspicion, signal: AbortSignal): Promise<boolean> {
     const { liveness } = suspect;
     const { probedAtMs: sinceMs } = suspicion;
-    for (let successes = 0; !signal.aborted && !other.draining; ) {
+    for (let successes = 0; !signal.aborted && !other.draining;) {
       successes = (await other.probe()) ? successes + 1 : 0;
       const isExcused = liveness.servedAtMs >= sinceMs || this.#clock.monotonicMs() < liveness.stalledUntilMs;
       if (isExcused || signal.aborted) break;

@@ -115,7 +115,7 @@ class Pass {
   /** Resolves to whether it deleted all of these sessions. */
   async #delete(sessions: readonly Revision[]): Promise<boolean> {
     let isComplete = true;
-    for (let at = 0; at < sessions.length; ) {
+    for (let at = 0; at < sessions.length;) {
       const batch = sessions.slice(at, at + limits.idsPerCommandMax);
       const { deleted, changed, left } = await this.#deleteBatch(batch);
       // A session that was not deleted has changed, ended or moved to a new ID.

@@ -44,7 +44,7 @@ export async function recordsOf(
   const origins = new Map<string, Origin>();
   const unread = new Set(items.flatMap(({ id }) => (loginKeyOf(id) === undefined ? [] : id)));
   for (const prefix of new Set([...unread].flatMap((id) => loginKeyOf(id)?.recordsPrefix ?? []))) {
-    for (let cursor: string | null | undefined; cursor !== null && unread.size > 0; ) {
+    for (let cursor: string | null | undefined; cursor !== null && unread.size > 0;) {
       const page = await requester.list(
         { user, prefix },
         { ...options, limit: PAGE_ITEMS, cursor: cursor ?? null, withData: true },

@@ -160,7 +160,7 @@ export class SafeDrain {
   async #breakTie(look: () => Promise<Assessed>): Promise<Assessed> {
     const { monotonicMs, sleep } = this.#ports;
     let seen = await look();
-    for (const deadlineMs = monotonicMs() + TIE_MS; seen.problem !== undefined && monotonicMs() < deadlineMs; ) {
+    for (const deadlineMs = monotonicMs() + TIE_MS; seen.problem !== undefined && monotonicMs() < deadlineMs;) {
       if (rivalsOf(seen).some((node) => has(node, 'node-drained'))) break;
       await sleep(RETRY_MS);
       seen = await look();

@@ -143,7 +143,7 @@ class SnapshotDownload {
   async #resume(broken: PeerError): Promise<void> {
     const { clock, log } = this.#options;
     const untilMs = clock.monotonicMs() + RESUME_MS;
-    for (let problem = broken; ; ) {
+    for (let problem = broken; ;) {
       const mayPass = problem.code === 'CLOSED' || problem.code === 'STALLED';
       if (!mayPass || this.#signal.aborted || clock.monotonicMs() >= untilMs) throw problem;
       this.#stream?.abort(problem);

@@ -105,7 +105,7 @@ class EngineRepairs {
 
   /** Restarts after a recoverable failure. Waits while the disk is full. */
   async startAgain(failure: Error, signal: AbortSignal): Promise<NodeIncarnation> {
-    for (let why: unknown = failure; ; ) {
+    for (let why: unknown = failure; ;) {
       if (isFull(why)) await pause(this.#clock, NO_SPACE_RETRY_MS, signal);
       try {
         return await this.start(signal);

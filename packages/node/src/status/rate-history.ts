@@ -60,7 +60,7 @@ export class RateHistory {
   }
 
   #spread(nodeId: NodeId, fromMs: number, toMs: number, perMs: number): void {
-    for (let startMs = fromMs; startMs < toMs; ) {
+    for (let startMs = fromMs; startMs < toMs;) {
       const endMs = Math.min(toMs, (Math.floor(startMs / SAMPLE_EVERY_MS) + 1) * SAMPLE_EVERY_MS);
       const share = this.#intervals.get(startMs)?.get(nodeId);
       if (share !== undefined) {

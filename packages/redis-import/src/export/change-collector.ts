@@ -75,7 +75,7 @@ export class ChangeCollector {
   }
 
   async #read(filter: EventFilter, end: EventCursor): Promise<void> {
-    for (let from = this.#position; isBefore(from, end); ) {
+    for (let from = this.#position; isBefore(from, end);) {
       const query = { type: 'watch', from, filter, waitMs: 0 } as const;
       // COMPACTED means that the events are gone, because they are too old or a restore has emptied the history.
       const page = await ignoring('COMPACTED', this.#client.execute<'watch'>(query, requestOptions));

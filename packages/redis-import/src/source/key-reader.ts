@@ -113,7 +113,7 @@ export class KeyReader implements SourceClock {
     if (Buffer.isBuffer(reply)) return reply.length > entry.bytes ? undefined : { data: encodeText(reply) };
     if (!isCollection(entry)) return undefined;
     const collection = new SourceCollection(entry.type);
-    for (let page: RedisReply = reply; ; ) {
+    for (let page: RedisReply = reply; ;) {
       if (!Array.isArray(page)) return undefined;
       const [cursor, items] = splitPage(entry, page, collection.size);
       if (items.some(({ length }) => length > limits.valueBytesMax)) return tooLarge;

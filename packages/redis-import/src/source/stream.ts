@@ -155,7 +155,7 @@ export class SourceStream {
 
   /** Pages through about `count` items of XRANGE or XPENDING. Ends early if the key or group is gone. */
   async *#pages(count: number, commandFrom: (id: string) => RedisCommand): AsyncGenerator<Items> {
-    for (let from = 0n, left = count; left > 0 && from <= STREAM_ID_MAX; ) {
+    for (let from = 0n, left = count; left > 0 && from <= STREAM_ID_MAX;) {
       const command = commandFrom(formatStreamId(from));
       const page = await this.#connection.tryCall(command);
       if (page instanceof ErrorReply && !/^(WRONGTYPE|NOGROUP) /.test(page.message))

@@ -140,7 +140,7 @@ export class ApplicationWrites {
   /** Visits the application writes from `start` up to now. */
   async #replay(start: EventCursor, visit: (event: SessionEvent) => void, touches = true): Promise<Replay> {
     const end = await currentPosition(this.#client);
-    for (let from = start; isBefore(from, end); ) {
+    for (let from = start; isBefore(from, end);) {
       const query = { type: 'watch', from, filter: { touches }, waitMs: 0 } as const;
       const page = await ignoring('COMPACTED', this.#client.execute<'watch'>(query, requestOptions));
       if (page === undefined) return touches ? this.#replay(from, visit, false) : { end, lost: 'changes' };

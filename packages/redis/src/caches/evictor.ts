@@ -113,7 +113,7 @@ export class Evictor {
       const deletions = covered.slice(at, at + KEYS_PER_COMMAND).map((item) => this.#deleteUnderPolicy(item));
       count += (await Promise.all(deletions)).filter(Boolean).length;
     }
-    for (let at = 0; at < items.length; ) {
+    for (let at = 0; at < items.length;) {
       const sessions = items
         .slice(at, at + KEYS_PER_COMMAND)
         .map(({ id, metadata }) => ({ id, revision: metadata.revision }));

@@ -73,7 +73,7 @@ export class SubscriptionFeed {
 
   #take(pending: { readonly kind: SubscriptionKind; readonly name: string }[]): Packed[] {
     const update: Packed[] = [];
-    for (let sizeBytes = 0; sizeBytes < UPDATE_BYTES_MAX; ) {
+    for (let sizeBytes = 0; sizeBytes < UPDATE_BYTES_MAX;) {
       const next = pending.pop();
       if (next === undefined) break;
       const groups = this.#channels[next.kind].audiences.get(next.name)?.groups ?? [];

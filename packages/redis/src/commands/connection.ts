@@ -65,7 +65,7 @@ export function greetingIn(args: readonly Buffer[]): Greeting {
     throw new ReplyError('NOPROTO unsupported protocol version');
   let login: Greeting['login'];
   let name: string | undefined;
-  for (let at = 2; at < args.length; ) {
+  for (let at = 2; at < args.length;) {
     const option = String(args[at]).toUpperCase();
     const [first, second] = [args[at + 1], args[at + 2]];
     if (option === 'AUTH' && first !== undefined && second !== undefined) {

@@ -96,7 +96,7 @@ export class Transaction {
     let sizeBytes = 0;
     let untilMs = clock.monotonicMs() + SLICE_MS;
     let refusal: ReplyError | undefined;
-    for (let next = 0; replies.length < this.#count; ) {
+    for (let next = 0; replies.length < this.#count;) {
       const run = this.#deferred.get(replies.length);
       if (run === undefined) replies.push(results[next++] ?? null);
       else if (sizeBytes > DEFERRED_BYTES_MAX) {

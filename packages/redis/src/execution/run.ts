@@ -65,7 +65,7 @@ export function executeRun<Result>(
   const { view, clock, environment, listings } = context;
   const untilMs = clock.monotonicMs() + SLICE_MS;
   const aborted: Outcome[] = [];
-  for (let count = units.length; ; ) {
+  for (let count = units.length; ;) {
     const keyspace = new Keyspace(view, environment, listings, onGrowth);
     const outcomes = [...aborted];
     const executions: Execution[] = [];

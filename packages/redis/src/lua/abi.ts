@@ -39,7 +39,7 @@ export function encodeArguments(args: readonly Buffer[]): Buffer {
 
 export function decodeArguments(bytes: Buffer): Buffer[] {
   const args: Buffer[] = [];
-  for (let at = 4; at < bytes.length; ) {
+  for (let at = 4; at < bytes.length;) {
     const end = at + 4 + bytes.readUInt32LE(at);
     const arg = bytes.subarray(at + 4, end);
     // Copy an argument that is a small part of a large buffer, or storing it would keep the whole buffer in memory.
@@ -54,7 +54,7 @@ export function decodeList(bytes: Buffer): (Buffer | bigint)[] {
   if (bytes[0] !== tag.array) throw new Error(`the Lua prelude failed: ${bytes.subarray(HEADER_BYTES)}`);
   const items: (Buffer | bigint)[] = [];
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (let at = HEADER_BYTES; at < bytes.length; ) {
+  for (let at = HEADER_BYTES; at < bytes.length;) {
     const start = at + HEADER_BYTES;
     const end = start + bytes.readUInt32LE(at + 1);
     items.push(bytes[at] === tag.integer ? view.getBigInt64(start, true) : bytes.subarray(start, end));

@@ -74,7 +74,7 @@ function sized(parts: readonly Uint8Array[]): Buffer[] {
 export function instrument(wasm: Buffer, interrupt: number, memoryBytes: number): Buffer {
   const output = [wasm.subarray(0, 8)];
   let counter = 0;
-  for (const sections = new Reader(wasm.subarray(8)); !sections.isDone; ) {
+  for (const sections = new Reader(wasm.subarray(8)); !sections.isDone;) {
     const id = sections.byte();
     const content = sections.sized();
     let parts = [content.bytes];

@@ -133,7 +133,7 @@ export class Tracking implements ChangeListener {
 
   #work(backlog: Iterator<number>[], sinceMs: number): void {
     const { clock } = this.#requests;
-    for (let count = 0; backlog[0] !== undefined && !entryInvalidations.isReachedBy(count); ) {
+    for (let count = 0; backlog[0] !== undefined && !entryInvalidations.isReachedBy(count);) {
       const step = backlog[0].next();
       if (step.done === true) backlog.shift();
       else count += step.value;

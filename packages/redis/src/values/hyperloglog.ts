@@ -93,7 +93,7 @@ export class Registers {
       return;
     }
     let index = 0;
-    for (let at = HEADER_BYTES; at < value.length && index <= REGISTER_COUNT; ) {
+    for (let at = HEADER_BYTES; at < value.length && index <= REGISTER_COUNT;) {
       const code = value[at++] as number;
       if (code < 0x40) index += code + 1;
       else if (code < 0x80) index += ((code & 0x3f) << 8) + (value[at++] ?? 0) + 1;

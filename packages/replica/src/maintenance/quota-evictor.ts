@@ -109,7 +109,7 @@ export class QuotaEvictor {
 
   async #propose(ids: readonly string[]): Promise<void> {
     const { prefix, db } = this.#quota.limits;
-    for (let rest = ids; rest.length > 0; ) {
+    for (let rest = ids; rest.length > 0;) {
       const command = { type: 'evict', prefix, db, ids: rest } as const;
       const { left } = await this.#ports.commands.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
       rest = rest.slice(rest.length - left);

@@ -87,7 +87,7 @@ export class Sweeper extends PeriodicTask {
     const { machine, clock } = this.#ports;
     const page = { filter: { user, expiresBefore: nowMs + 1 }, limit: BATCHES_PER_SEARCH * BATCH_SIZE, cursor: null };
     const untilMs = clock.monotonicMs() + timeoutMs;
-    for (let previous: string | undefined; ; ) {
+    for (let previous: string | undefined; ;) {
       // At the time 0, the list includes expired sessions.
       const ids = (await machine().list(page, 0)).items.map(({ id }) => id);
       // A session that stays has not expired by the leader's clock.

@@ -96,7 +96,7 @@ export function* commandEntries(log: Log, from: LogIndex, to: LogIndex): Generat
 }
 
 function* entriesOf(log: Log, from: LogIndex, to: LogIndex): Generator<Entry> {
-  for (let index = from; index < to; ) {
+  for (let index = from; index < to;) {
     const entries = log.entries(index, to, READ_BYTES) ?? [];
     if (entries.length === 0) throw new Error(`the log lacks entry ${index}`);
     yield* entries;

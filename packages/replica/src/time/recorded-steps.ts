@@ -65,7 +65,7 @@ export class RecordedSteps {
   }
 
   #read(log: Log, first: LogIndex, last: LogIndex): void {
-    for (let next = first; next <= last; ) {
+    for (let next = first; next <= last;) {
       const entries = log.entries(next, last + 1, SLICE_BYTES) ?? [];
       if (entries.length === 0) break;
       next += entries.length;

@@ -192,7 +192,7 @@ export class CachedReplies {
 
   /** Writes the sequence number, operation code and body of each reply. */
   writeTo(to: PackWriter): void {
-    for (let at = this.#start; at < this.#end; ) {
+    for (let at = this.#start; at < this.#end;) {
       this.#open(at);
       const from = reader.at;
       reader.integer();

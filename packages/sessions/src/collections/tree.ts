@@ -52,7 +52,7 @@ export class Tree {
     let count = 0;
     while (page.isBranch) {
       let low = 0;
-      for (let high = (page.end - FIRST_ENTRY) / CHILD_BYTES; high - low > 1; ) {
+      for (let high = (page.end - FIRST_ENTRY) / CHILD_BYTES; high - low > 1;) {
         const middle = (low + high) >>> 1;
         if (this.#compare(page, FIRST_ENTRY + middle * CHILD_BYTES, key, name) < limit) low = middle;
         else high = middle;
@@ -63,7 +63,7 @@ export class Tree {
     }
     let low = 0;
     let isEqual = false;
-    for (let high = page.offsetsUpTo(key ?? Number.POSITIVE_INFINITY, candidates); low < high; ) {
+    for (let high = page.offsetsUpTo(key ?? Number.POSITIVE_INFINITY, candidates); low < high;) {
       const middle = (low + high) >>> 1;
       const order = this.#compare(page, candidates[middle] as number, key, name);
       if (order >= limit) high = middle;

@@ -25,7 +25,7 @@ export function runAccess(context: Context, { accesses }: AccessCommand): Reply 
  */
 function countInTable({ state, records, work }: Context, table: AccessTable, accesses: AccessRows): number {
   work.charge(LOOKUP_BYTES * accesses.length);
-  for (let row = 0; row < accesses.end; ) {
+  for (let row = 0; row < accesses.end;) {
     const idHashes = hashesOfGroup(accesses, row);
     table.table.prefetch(idHashes);
     for (const idHash of idHashes) {
@@ -41,7 +41,7 @@ function countInSessions(context: Context, accesses: AccessRows): number {
   const { work } = context;
   const from = work.bytes;
   let counted = 0;
-  for (let row = 0; row < accesses.end; ) {
+  for (let row = 0; row < accesses.end;) {
     const idHashes = hashesOfGroup(accesses, row);
     context.records.prefetch(idHashes);
     for (const idHash of idHashes) {

@@ -65,7 +65,7 @@ export function readLegacyFieldRevisions(bytes: Uint8Array, count: number): Fiel
 
 function storedLengths(view: DataView, { from, to, count }: FieldRange): number[] | undefined {
   const lengths: number[] = [];
-  for (let at = from; lengths.length < count; ) {
+  for (let at = from; lengths.length < count;) {
     if (at + LENGTH_BYTES > to) return undefined;
     const length = view.getUint16(at);
     at += LENGTH_BYTES + length + REVISION_BYTES;

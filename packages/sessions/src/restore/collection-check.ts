@@ -187,7 +187,7 @@ class Walk {
     const indexHash = this.#walkTree(index, pageTypes.hashed);
     const isIndexExact = kind === 'zset' && index.count === members.count;
     demand(!isIndexExact || membersHash === indexHash, 'its index does not match its members');
-    for (const stack = [garbage]; stack.length > 0; ) {
+    for (const stack = [garbage]; stack.length > 0;) {
       const page = stack.pop() as PageSummary;
       for (const child of page.references) stack.push(this.#take(child, page));
     }

@@ -45,7 +45,7 @@ export function restoreItemBytes(item: Uint8Array): number {
 export function decodeRestoreChunk(chunk: Uint8Array, shards: number, hashBytes: HashBytes): SessionRecord[] {
   const view = viewOf(chunk);
   const records: SessionRecord[] = [];
-  for (let at = 0; at < chunk.length; ) {
+  for (let at = 0; at < chunk.length;) {
     const start = at + LENGTH_BYTES;
     at = start + (start <= chunk.length ? view.getUint32(at) : 0);
     if (at > chunk.length) throw invalidChunk('it ends within a session');

@@ -46,8 +46,8 @@ export function readCheckpoint(engine: Engine, hashBytes: HashBytes): Checkpoint
     damages.set(set, source.damage);
     // Older versions have fewer tables.
     if (sets.left === 0) continue;
-    for (const runs = sets.list('runs'); runs.left > 0; ) {
-      for (const run = runs.list('run'); run.left > 0; ) loadReadableSegment(source, run.list('segment'));
+    for (const runs = sets.list('runs'); runs.left > 0;) {
+      for (const run = runs.list('run'); run.left > 0;) loadReadableSegment(source, run.list('segment'));
     }
   }
   return new Checkpoint(state, store, damages);

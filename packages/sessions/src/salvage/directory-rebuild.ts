@@ -56,7 +56,7 @@ function rowsIn(block: Block | undefined, valueEnd: ValueEnd): Row[] | undefined
   if (block === undefined || block.bytes.length === 0) return undefined;
   const { bytes, view } = block;
   const rows: Row[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const keyAt = at + KEY_LENGTH_BYTES;
     if (keyAt > bytes.length || view.getUint16(at) === 0) return undefined;
     const valueAt = keyAt + view.getUint16(at);

@@ -40,7 +40,7 @@ export function writeUserIndexItem(out: ByteBuffer, { bytes, view, keyAt, valueA
   writeHeader(out, array, 2);
   writeHeader(out, integer, view.getUint32(valueAt + userIndexAt.untracked));
   writeHeader(out, array, view.getUint16(valueAt + userIndexAt.count));
-  for (let at = valueAt + userIndexAt.ids; at < end; ) {
+  for (let at = valueAt + userIndexAt.ids; at < end;) {
     const from = at + ID_LENGTH_BYTES;
     at = from + view.getUint16(at);
     writeHeader(out, text, at - from);

@@ -64,7 +64,7 @@ export async function* toChunks(slices: AsyncIterable<readonly Item[]>): AsyncGe
           used += part.length;
           continue;
         }
-        for (let at = 0; at < part.length; ) {
+        for (let at = 0; at < part.length;) {
           const fragment = part.subarray(at, at + CHUNK_BYTES_MAX - used);
           chunk.set(fragment, used);
           used += fragment.length;
@@ -94,7 +94,7 @@ export async function* itemBatches(chunks: AsyncIterable<Uint8Array>): AsyncGene
   for await (const chunk of chunks) {
     const { buffer, byteOffset } = chunk;
     const items: ItemBytes[] = [];
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       for (; headBytes < ITEM_HEAD_BYTES && at < chunk.length; headBytes += 1, at += 1) {
         if (headBytes === 0) kind = chunk[at] as number;
         else length = length * 256 + (chunk[at] as number);

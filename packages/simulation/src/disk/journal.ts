@@ -31,7 +31,7 @@ export function encodeBatch(changes: readonly Change[]): Buffer {
 /** Returns the changes of all batches before the first torn one. */
 export function decodeJournal(bytes: Buffer): Change[] {
   const changes: Change[] = [];
-  for (let at = 0; at + HEADER_BYTES <= bytes.length; ) {
+  for (let at = 0; at + HEADER_BYTES <= bytes.length;) {
     const end = at + bytes.readUInt32LE(at);
     const checksum = bytes.readUInt32LE(at + 4);
     at += HEADER_BYTES;

@@ -260,7 +260,7 @@ export class LateWrites implements Scenario {
      */
     const fencers: (Incarnation | undefined)[] = [];
     for (const action of ['save', 'logout'] as const) {
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         if (this.#isOver) return;
         const sentAtMs = Math.round(scheduler.nowMs);
         const { incarnation } = machine;

@@ -231,7 +231,7 @@ export class Mix implements Scenario {
   async #fillResponseCache(): Promise<void> {
     const caller = new SessionCaller(this.#portsOf(this.#machines, root, 'auditor'), 'http with IDs');
     const thenDo = Array(10).fill(incrementCommand('kept', 'count', { create: true }));
-    for (let [left, refusals] = [CACHED_RESPONSES, 0]; left > 0; ) {
+    for (let [left, refusals] = [CACHED_RESPONSES, 0]; left > 0;) {
       if (await caller.run([{ type: 'txn', guards: [], thenDo, elseDo: [] }])) [left, refusals] = [left - 1, 0];
       else if (++refusals === REFUSALS_MAX)
         throw new Violation(

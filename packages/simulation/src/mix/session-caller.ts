@@ -208,7 +208,7 @@ export class SessionCaller implements Caller {
 
   async #listAll(query: RequestOf<'list'>): Promise<Outcome> {
     const items: ListItem[] = [];
-    for (let cursor: string | null = null; ; ) {
+    for (let cursor: string | null = null; ;) {
       const outcome: Outcome = await this.#send({ ...query, cursor });
       if (!outcome.ok) return outcome;
       const page = outcome.answer as Answers['list'];

@@ -49,7 +49,7 @@ export async function findBug(bug: PlantedBug, seedsMax: number, unaimedSeconds?
   const budget = unaimedSeconds ?? Number.MAX_SAFE_INTEGER;
   const unproven: Finding[] = [];
   let cpuSeconds = 0;
-  for (let from = 1; from <= seedsMax && cpuSeconds < budget; ) {
+  for (let from = 1; from <= seedsMax && cpuSeconds < budget;) {
     const task = { from, to: seedsMax, options, needsLeases, cpuSecondsMax: budget - cpuSeconds };
     const { finding, cpuSeconds: used } = await hunt(name, [...setting, ...patches], task);
     cpuSeconds += used;

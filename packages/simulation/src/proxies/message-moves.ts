@@ -161,7 +161,7 @@ async function cutOff(target: Target, machine: Machine): Promise<void> {
 }
 
 async function until({ scheduler }: World, holds: () => boolean, withinMs = Number.POSITIVE_INFINITY): Promise<void> {
-  for (const endMs = scheduler.nowMs + withinMs; !holds() && scheduler.nowMs < endMs; ) await scheduler.sleep(POLL_MS);
+  for (const endMs = scheduler.nowMs + withinMs; !holds() && scheduler.nowMs < endMs;) await scheduler.sleep(POLL_MS);
 }
 
 interface Publisher {
@@ -274,7 +274,7 @@ class MessageTraffic {
 
   async #publish(publisher: Publisher): Promise<void> {
     const { scheduler, random } = this.#world;
-    for (let client = connectRedis(publisher.proxy); this.#isRunning; ) {
+    for (let client = connectRedis(publisher.proxy); this.#isRunning;) {
       if (client.isClosed) client = connectRedis(publisher.proxy);
       await Promise.all(Array.from({ length: random.proxies.pick([1, 1, 4]) }, () => this.#send(publisher, client)));
       await scheduler.sleep(random.proxies.between(0, 200));

@@ -53,7 +53,7 @@ function historiesOf(machines: readonly Machine[]): Map<string, SessionHistory> 
 async function readAll({ scheduler }: World, machine: Machine, user: string | undefined, limit: number) {
   const items: HistoryItem[] = [];
   let completeSince = 0;
-  for (let cursor: string | null | undefined; cursor !== null; ) {
+  for (let cursor: string | null | undefined; cursor !== null;) {
     // A member that was removed may stop at any time.
     if (machine.node === undefined) return { items, completeSince: Number.POSITIVE_INFINITY };
     const requester = new Requester(machine.node.requests, rootPrincipal('history'));

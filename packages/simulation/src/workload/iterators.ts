@@ -182,7 +182,7 @@ export class Iterators implements Scenario {
     const isKeys = this.#random.chance(0.2);
     const count = String(1 + ([...this.#world.model.history.at().ids()].length >> 2));
     let redis = new ReconnectingClient(this.#world, this.#target);
-    for (let cursor: string | undefined; cursor !== '0'; ) {
+    for (let cursor: string | undefined; cursor !== '0';) {
       if (this.#isOver) return;
       if (this.#random.chance(0.2)) redis = new ReconnectingClient(this.#world, this.#target);
       const outcome = await redis.send(

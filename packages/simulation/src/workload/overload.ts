@@ -88,7 +88,7 @@ export class Overload implements Scenario {
     const client = new WorkloadClient(this.#world, this.#machines, 200);
     const filter = { prefix: this.#prefix };
     const found = new Set<string>();
-    for (let cursor: string | null = null; ; ) {
+    for (let cursor: string | null = null; ;) {
       const page: Answers['list'] | undefined = await client.query({ type: 'list', filter, limit: 1_000, cursor });
       if (page === undefined) await this.#world.scheduler.sleep(100);
       else {

@@ -88,7 +88,7 @@ export class QuotaWorkload implements Scenario {
     const { scheduler } = this.#world;
     const client = this.#client();
     while (!(await this.#setQuotas(client))) await scheduler.sleep(100);
-    for (const untilMs = scheduler.nowMs + EVICTION_MS_MAX; !(await this.#isSettled(client)); ) {
+    for (const untilMs = scheduler.nowMs + EVICTION_MS_MAX; !(await this.#isSettled(client));) {
       if (scheduler.nowMs > untilMs) throw new Violation('quotas catch up', 'a quota is not counted, or not evicting');
       await scheduler.sleep(200);
     }

@@ -220,7 +220,7 @@ class NodeFile implements DiskFile {
   }
 
   async allocate(sizeBytes: number): Promise<void> {
-    for (let at = 0; at < sizeBytes; ) {
+    for (let at = 0; at < sizeBytes;) {
       const length = Math.min(zeros.length, sizeBytes - at);
       at += await new Promise<number>((resolve, reject) => {
         fs.write(this.#open(), zeros, 0, length, at, (error, written) =>

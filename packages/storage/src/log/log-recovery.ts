@@ -138,7 +138,7 @@ async function readSegment(
 
   const ends: RecordEnd[] = [];
   replay.provenBytes = SEGMENT_HEADER_BYTES;
-  for (let previous = 0; replay.sequence + 1 !== nextSequence; ) {
+  for (let previous = 0; replay.sequence + 1 !== nextSequence;) {
     const offset = segment.usedBytes;
     const expected = { segmentId: segment.id, sequence: replay.sequence + 1, previous, cipher: segment.cipher };
     const record = await scanRecord(window, offset, expected);
@@ -346,7 +346,7 @@ async function makeDurable(segment: Segment, provenBytes: number): Promise<void>
 }
 
 async function rewrite(file: DiskFile, from: number, to: number): Promise<void> {
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const bytes = new Uint8Array(Math.min(to - at, REWRITE_BYTES));
     const count = await file.read(bytes, at);
     if (count === 0) return;

@@ -124,7 +124,7 @@ export async function floorBeyond(window: FileWindow, offset: number, segmentId:
   let floor = 0;
   const magic = Buffer.alloc(4);
   viewOf(magic).setUint32(0, RECORD_MAGIC, true);
-  for (let at = Math.max(offset, SEGMENT_HEADER_BYTES); at < window.sizeBytes; ) {
+  for (let at = Math.max(offset, SEGMENT_HEADER_BYTES); at < window.sizeBytes;) {
     const chunk = await window.view(at, Math.min(WINDOW_BYTES, window.sizeBytes - at));
     if (chunk === undefined) break;
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length);

@@ -70,15 +70,15 @@ export class Manifest {
     const io = this.#io;
     this.#sets = sets;
     io.nextNumber = layout.integer('next block');
-    for (const ranges = layout.list('obsolete ranges'); ranges.left > 0; ) {
+    for (const ranges = layout.list('obsolete ranges'); ranges.left > 0;) {
       const range = { firstBlock: ranges.integer('first block'), lastBlock: ranges.integer('last block'), pins: 0 };
       if (io.has(range.lastBlock)) this.#obsolete.push(range);
     }
     const stored = layout.list('run sets');
     for (const set of sets) {
-      for (const runs = stored.list('runs'); runs.left > 0; ) {
+      for (const runs = stored.list('runs'); runs.left > 0;) {
         const run = new Run();
-        for (const segments = runs.list('run'); segments.left > 0; ) {
+        for (const segments = runs.list('run'); segments.left > 0;) {
           const { liveRows } = this.#loadSegment(set, run, segments.list('segment'));
           if (pacer.spend(liveRows)) await pacer.pause();
         }

@@ -35,7 +35,7 @@ function optionsOf(
 ): CombineOptions & { withScores: boolean } {
   const keyCount = call.number(countAt);
   const options = { weights: [] as number[], aggregate: sum, limit: 0, withScores: false };
-  for (let at = countAt + 1 + keyCount; at < call.args.length; ) {
+  for (let at = countAt + 1 + keyCount; at < call.args.length;) {
     const option = call.word(at++);
     const end = at + (option === 'WEIGHTS' ? keyCount : option === 'WITHSCORES' ? 0 : 1);
     if (!permitted.includes(option) || end > call.args.length) throw new ReplyError(SYNTAX_ERROR);

@@ -61,7 +61,7 @@ async function* remainingParts(directory: string, progress: DataView): AsyncGene
 function operationsOf(part: Uint8Array): EngineWrite[] {
   const view = viewOf(part);
   const operations: EngineWrite[] = [];
-  for (let at = 0; at < part.length; ) {
+  for (let at = 0; at < part.length;) {
     const valueAt = at + HEADER_BYTES + view.getUint32(at, true);
     const valueBytes = view.getUint32(at + 4, true);
     const key = part.subarray(at + HEADER_BYTES, valueAt);

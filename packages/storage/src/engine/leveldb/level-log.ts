@@ -19,7 +19,7 @@ export class LevelLogReader {
    */
   *read(blocks: Uint8Array): Generator<Uint8Array | undefined> {
     const view = viewOf(blocks);
-    for (let at = 0; at + HEADER_BYTES <= blocks.length; ) {
+    for (let at = 0; at + HEADER_BYTES <= blocks.length;) {
       const blockEnd = at + LOG_BLOCK_BYTES - (at % LOG_BLOCK_BYTES);
       if (blockEnd - at < HEADER_BYTES) {
         at = blockEnd;

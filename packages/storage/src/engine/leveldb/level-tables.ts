@@ -78,7 +78,7 @@ function checkBlock(table: Uint8Array, block: BlockHandle): BlockHandle {
 function handlesIn(table: Uint8Array, block: BlockHandle): BlockHandle[] {
   const reader = new FieldReader(table, block.offset);
   const handles: BlockHandle[] = [];
-  for (const end = entriesEndOf(table, block); reader.at < end; ) {
+  for (const end = entriesEndOf(table, block); reader.at < end;) {
     handles.push(handleAt(new FieldReader(entryAt(reader, table).value)));
   }
   return handles;
@@ -104,7 +104,7 @@ export function* intactTableEntries(table: Uint8Array): Generator<EnginePair> {
     if (unlessDamaged(() => checkBlock(table, block)) === undefined) continue;
     const reader = new FieldReader(table, block.offset);
     let key: Uint8Array = new Uint8Array(0);
-    for (const end = entriesEndOf(table, block); reader.at < end; ) {
+    for (const end = entriesEndOf(table, block); reader.at < end;) {
       const { shared, suffix, value } = entryAt(reader, table);
       key = Buffer.concat([key.subarray(0, shared), suffix]);
       yield { key, value };
@@ -124,7 +124,7 @@ function indexedBlocks(table: Uint8Array): BlockHandle[] {
  */
 function leadingBlocks(table: Uint8Array): BlockHandle[] {
   const blocks: BlockHandle[] = [];
-  for (let offset = 0; ; ) {
+  for (let offset = 0; ;) {
     const block = unlessDamaged(() => dataBlockAt(table, offset));
     if (block === undefined) return blocks;
     blocks.push(block);
