@@ -71,6 +71,13 @@ describe("the applications of a user's sessions", () => {
     assert.deepEqual(groupsOf(record('shop:'), ...others), ['0 shop:']);
     assert.deepEqual(groupsOf(packaged, ['blog:1']), ['0 blog:', '0 sess:']);
   });
+
+  it("do not take a user's text for a package's field", () => {
+    for (const field of ['_holdfast_login', 'holdfast_web', 'holdfast.user.login', 'sessionAttr:holdfast.logins'])
+      assert.deepEqual(groupsOf(record('shop:'), ['sess:1', { [field]: 1 }]), ['0 shop:']);
+    for (const text of ['ann@holdfast.example', 'holdfast.example', 'http://holdfast:7000', 'holdfast: a review'])
+      assert.deepEqual(groupsOf(record('shop:'), ['sess:1', { text }]), ['0 sess:', '0 shop:']);
+  });
 });
 
 describe("the prefix of a user's session", () => {

@@ -8,8 +8,8 @@ import { DEVICE_ID_LENGTH, loginKeyOf } from './login-records.ts';
 const SESSION_ID_LENGTH_MAX = 256;
 /** The word "session", or the prefix of Symfony, Rack or Laravel's cache, whose rate limiters have no capitals. */
 const sessionWord = /(?<![a-z])sess|Sess|SESS|sf_s|(?<![^:])2::|cache[_-]?:?(?=(?![\da-f]{40})[a-zA-Z\d]{40}$)/;
-/** Every package keeps a field with such a name in the session of a user who is logged in. */
-export const packageField = /holdfast[_.:]/;
+/** Every package keeps a field with such a name in the session of a user who is logged in. Host names differ. */
+export const packageField = /(?<![@/])holdfast(?:_\w|:\S|\.(?:\w+\.)?login)/;
 
 /** A shorter part of a key is taken for a name, unless it is the last. */
 const RANDOM_LENGTH_MIN = 16;
