@@ -24,7 +24,6 @@ export function addExports(offer: Offer, clone: string): void {
       return checker.getPropertiesOfType(one).filter(isOwnAndVisible);
     });
 
-  const firstNames = new Map<ts.Symbol, string>();
   for (const [name, file] of modules) {
     const source = program.getSourceFile(file);
     const module = source && checker.getSymbolAtLocation(source);
@@ -40,9 +39,6 @@ export function addExports(offer: Offer, clone: string): void {
         ...(symbol.flags & ts.SymbolFlags.Type ? membersOf(checker.getDeclaredTypeOfSymbol(symbol)) : []),
         ...(isValue ? membersOf(checker.getTypeOfSymbol(symbol)) : []),
       ];
-      // Members are listed once for all modules that export the same thing under the same name.
-      if (firstNames.get(symbol) === exported.name) continue;
-      firstNames.set(symbol, exported.name);
       for (const member of members) offer.add(`${path}.${member.name}`);
     }
   }
