@@ -17,21 +17,26 @@ const PAUSE_MS_MAX = 10;
 /** The share of races whose user has more keys than the index lists. Each of those takes a thousand writes. */
 const CROWDED_SHARE = 0.1;
 
+/** Sends the commands on a connection of their own. */
+export async function pipeline(ports: CallerPorts, commands: readonly Words[]): Promise<Resp[]> {
+  const { world, inputs, machines, token } = ports;
+  const { random } = inputs;
+  const client = connectRedis(world.proxies.route(chooseMachine(machines, random), false, undefined));
+  await client.send('AUTH', token);
+  await world.scheduler.sleep(random.between(0, random.pick([0, PAUSE_MS_MAX])));
+  const replies = client.isOpen ? await Promise.all(commands.map((words) => client.send(...words))) : [];
+  client.end();
+  return replies;
+}
+
 /** @param application the prefix of the keys, which no other caller may use */
-export async function raceEndings({ world, inputs, machines, token }: CallerPorts, application: string): Promise<void> {
+export async function raceEndings(ports: CallerPorts, application: string): Promise<void> {
+  const { world, inputs } = ports;
   const { random } = inputs;
   const isCrowded = random.chance(CROWDED_SHARE);
   const [user, prefix] = [isCrowded ? CROWDED_USER_PREFIX + inputs.serial() : inputs.user(), `${application}login:`];
   const newKey = (letter: string): string => prefix + letter + inputs.serial().padStart(31, '0');
-  const pipeline = async (commands: readonly Words[]): Promise<Resp[]> => {
-    const client = connectRedis(world.proxies.route(chooseMachine(machines, random), false, undefined));
-    await client.send('AUTH', token);
-    await world.scheduler.sleep(random.between(0, random.pick([0, PAUSE_MS_MAX])));
-    const replies = client.isOpen ? await Promise.all(commands.map((words) => client.send(...words))) : [];
-    client.end();
-    return replies;
-  };
-  const send = async (...words: Words): Promise<Resp> => (await pipeline([words]))[0];
+  const send = async (...words: Words): Promise<Resp> => (await pipeline(ports, [words]))[0];
   const create = (key: string, ...options: Words) => send('session.create', key, user, '{}', 'PX', '60000', ...options);
   const as = (key: string): Words => ['PREFIX', prefix, 'CALLER', key, user];
   const exists = (key: string): boolean => world.model.history.at().get(key) !== undefined;
@@ -40,7 +45,10 @@ export async function raceEndings({ world, inputs, machines, token }: CallerPort
     // The index keeps other keys, which no ending deletes, or tokens, which the first step deletes.
     const crowd = random.pick([`${application}other:`, `${application}other:`, `${prefix}k`]);
     const keys = Array.from({ length: limits.sessionsPerUserMax }, (_, at) => crowd + `f${at}`.padStart(31, 'f'));
-    await pipeline(keys.map((key) => ['session.create', key, user, '{}', 'PX', '10000']));
+    await pipeline(
+      ports,
+      keys.map((key) => ['session.create', key, user, '{}', 'PX', '10000']),
+    );
   }
   const created = await Promise.all([owner, thief, third].map((key) => create(key)));
   if (created.some((reply) => reply !== 'OK')) return;

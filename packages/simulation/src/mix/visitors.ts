@@ -7,6 +7,7 @@ import type { CallerPorts } from './caller.ts';
 import { raceEndings } from './racing-endings.ts';
 import { raceLogins } from './racing-logins.ts';
 import { RedisCaller } from './redis-caller.ts';
+import { refuseImpersonation } from './refused-impersonation.ts';
 import { SessionCaller } from './session-caller.ts';
 import { sessionRequests } from './session-requests.ts';
 
@@ -60,6 +61,7 @@ async function visit(ports: CallerPorts, number: number, isOver: () => boolean):
   };
   const race = () => raceLogins(ports, `${id}:`);
   const endOthers = () => raceEndings(ports, `${id}:`);
+  const impersonate = () => refuseImpersonation(ports, `${id}:`);
   await random.pick([
     logOut,
     logOut,
@@ -73,6 +75,7 @@ async function visit(ports: CallerPorts, number: number, isOver: () => boolean):
     race,
     endOthers,
     endOthers,
+    impersonate,
   ])();
   await scheduler.sleep(random.between(0, ABSENCE_MS_MAX));
   // The replies to conditional writes show whether the key stays deleted.

@@ -172,4 +172,14 @@ export const redisBugs: readonly PlantedBug[] = [
     options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
     foundBy: ['an ended login does nothing'],
   },
+  {
+    name: 'a refused impersonation ends its records whatever the history says',
+    source: "a request can have a copy of the session from before the administrator's return",
+    breaks: 'an administrator is logged out after her return',
+    patches: [
+      { file: 'packages/logins/src/abandon.ts', find: '!(await wasTaken(requester, record))', replace: 'false' },
+    ],
+    options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
+    foundBy: ["a refusal ends only the administrator's dead device"],
+  },
 ];
