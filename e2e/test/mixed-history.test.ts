@@ -1,4 +1,3 @@
-// Tier: short
 import assert from 'node:assert/strict';
 import { Random } from '../../test-kit/src/random.ts';
 import { lies } from '../src/mixed-history/lies.ts';

@@ -1,4 +1,3 @@
-// Tier: short
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,3 @@
-// Tier: short
 import assert from 'node:assert/strict';
 import type { BetterAuthOptions } from 'better-auth';
 import { admin, deviceAuthorization, multiSession, organization, twoFactor } from 'better-auth/plugins';
