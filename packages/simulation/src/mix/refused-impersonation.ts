@@ -6,7 +6,7 @@ import type { Resp } from '../redis/resp-client.ts';
 import type { CallerPorts } from './caller.ts';
 import { pipeline } from './racing-endings.ts';
 
-const INVARIANT = "a refusal ends only the administrator's dead device";
+const INVARIANT = 'a refusal ends only a dead device';
 
 /** @param application the prefix of the keys, which no other caller may use */
 export async function refuseImpersonation(ports: CallerPorts, application: string): Promise<void> {

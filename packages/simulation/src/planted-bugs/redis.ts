@@ -180,6 +180,6 @@ export const redisBugs: readonly PlantedBug[] = [
       { file: 'packages/logins/src/abandon.ts', find: '!(await wasTaken(requester, record))', replace: 'false' },
     ],
     options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
-    foundBy: ["a refusal ends only the administrator's dead device"],
+    foundBy: ['a refusal ends only a dead device'],
   },
 ];
