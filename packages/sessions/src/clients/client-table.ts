@@ -56,7 +56,7 @@ const memoryBytes = new Threshold('sessions.clientTableBytes', 32 * 1_048_576, [
 const clientBytes = new Threshold('sessions.clientReplyBytes', 16 * 1_048_576, [64, 2_048]);
 /** The limit on the replies of a client that is moved to disk: enough for `limits.clientWindow` ordinary replies. */
 const spilledBytes = new Threshold('sessions.spilledClientReplyBytes', 65_536, [16, 512]);
-const entryBytes = new Threshold('sessions.clientReplyBytesPerEntry', 1_048_576, [64, 1_024]);
+export const entryReplyBytes = new Threshold('sessions.clientReplyBytesPerEntry', 1_048_576, [64, 1_024]);
 
 const contradiction: Failure = {
   code: 'VALIDATION',
@@ -206,8 +206,8 @@ export class ClientTable {
   }
 
   #refuseInEntry(name: string): string | undefined {
-    if (this.#entryBytes.size === 0 || !entryBytes.isReachedBy(this.#entryBytes.get(name) ?? 0)) return undefined;
-    return `this client's writes have produced over ${entryBytes.value} bytes of replies at once`;
+    if (this.#entryBytes.size === 0 || !entryReplyBytes.isReachedBy(this.#entryBytes.get(name) ?? 0)) return undefined;
+    return `this client's writes have produced over ${entryReplyBytes.value} bytes of replies at once`;
   }
 
   #keep(name: string, client: Client, sequence: number, reply: Reply, isVersion3: boolean): void {

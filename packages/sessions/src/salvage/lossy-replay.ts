@@ -9,7 +9,6 @@ import {
   affectedUsers,
   type BatchCommand,
   type Command,
-  cachedBytesMaxOf,
   type Effect,
   type EffectsCommand,
   type Failure,
@@ -32,6 +31,7 @@ import { ID_LENGTH_BYTES, type UserIndex, UserIndexes } from '../records/user-in
 import type { RestoreState } from '../restore/restore-state.ts';
 import { SessionMachine } from '../session-machine.ts';
 import type { LogEntry, SessionMachineOptions, SessionRecord } from '../types.ts';
+import { EntryReplies } from './entry-replies.ts';
 import { type LoggedWrite, loggedWrite } from './logged-writes.ts';
 import { LostClients } from './lost-clients.ts';
 import { RevisionDrift } from './revision-drift.ts';
@@ -77,6 +77,7 @@ export class LossyReplay {
   #sessionBytesMax: number;
   /** Upper bounds on what skipped writes would have added to quota usage and the current entry's work. */
   readonly #uncounted = { sessions: 0, sizeBytes: 0, workBytes: 0 };
+  #replies = new EntryReplies();
 
   private constructor(machine: SessionMachine, store: TableStore, salvage: Salvage, applied: Iterable<LogEntry>) {
     const { survivingClients, restore, lostIdsByUser, fullyTrackedUsers } = salvage;
@@ -110,6 +111,7 @@ export class LossyReplay {
 
   apply(entry: LogEntry): void {
     this.#uncounted.workBytes = 0;
+    this.#replies = new EntryReplies();
     this.machine.apply(entry, undefined, this.#filter);
   }
 
@@ -120,6 +122,7 @@ export class LossyReplay {
   readonly #filter: CommandFilter = (logged, decoded, workBytes, run) => {
     const { machine } = this;
     const command = unwrapped(logged.operationCode, logged.body);
+    const mayBeRefused = command !== undefined && this.#replies.add(logged.identity, command);
     const runAndTrack: typeof run = (replayed, identity) => {
       const isRepeat = identity !== undefined && machine.replyTo(identity) !== undefined;
       const reply = run(replayed, identity);
@@ -150,7 +153,7 @@ export class LossyReplay {
     // Below, only writes to sessions and `create-token` can be skipped. Other commands are administrative, and safe to
     // run twice, or earlier than they originally did.
     const isChecked = ids.length + users.length > 0 || command.type === 'effects' || command.type === 'create-token';
-    const isUncertain = (): boolean => mayRepeat || this.#mayHitLimit(logged, ids, workBytes);
+    const isUncertain = (): boolean => mayRepeat || mayBeRefused || this.#mayHitLimit(logged, ids, workBytes);
     if ((command.type === 'create-token' || command.type === 'revoke-token') && isUncertain())
       this.#doubtfulTokens.add(command.name);
     if (isChecked && (isUncertain() || this.#mayBeTooLarge(logged, command) || this.#mayDiffer(command, ids, users))) {
@@ -320,9 +323,7 @@ export class LossyReplay {
       if (userIndex.untracked > 0) this.#droppedUsers.add(user);
     }
     this.#doubt(logged, command, [...doubted]);
-    // The skipped write's reply may have been large, which causes its client's later writes in this entry to be
-    // refused. Count its work as infinite, so that the entry's remaining writes are skipped too.
-    if (cachedBytesMaxOf(command) === undefined) this.#uncounted.workBytes = Number.POSITIVE_INFINITY;
+    this.#replies.noteSkipped(logged.identity);
     if (command.type === 'effects') {
       this.#doubtfulRound = command.dependencies?.round;
       this.#areEffectsInStep = false;
