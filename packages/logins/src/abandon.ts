@@ -1,19 +1,62 @@
 /** Ends what remains of a refused impersonation, unless its browser has moved on. */
 import type { Requester } from '@holdfast/frontend';
-import { locate } from '@holdfast/protocol';
+import {
+  encodeValue,
+  type HistoryItem,
+  locate,
+  loginKeyOf,
+  type RecentHistory,
+  storeCommand,
+} from '@holdfast/protocol';
 import { isRecorded, type RecordName } from './callers.ts';
 import { failAsRead, LoginFailure } from './failures.ts';
+import type { Reason } from './user-keys.ts';
 
 /** A package gives these reasons when a browser leaves a record, and possibly keeps the earlier ones. */
 const reasonsOfBrowser: readonly (string | null)[] = ['impersonation-end', 'replaced', 'logout'];
 
-/** Whether the history shows that this missing record was taken from its browser. A renamed record has no ending. */
+/** Whether this last ending shows that a record was taken from its browser. A renamed record has no ending. */
+function showsTaken(ending: HistoryItem | undefined): boolean {
+  if (ending === undefined || ending.cause === 'restore') return false;
+  return ending.cause !== 'deleted' || !reasonsOfBrowser.includes(ending.reason);
+}
+
 async function wasTaken(requester: Requester, { id, user }: RecordName): Promise<boolean> {
   const { db, key } = locate(id);
   const options = { db: db ?? 0, prefix: key, limit: 1 };
   const [ending] = (await requester.endedSessions(user, options).catch(failAsRead)).items;
-  if (ending === undefined || ending.cause === 'restore') return false;
-  return ending.cause !== 'deleted' || !reasonsOfBrowser.includes(ending.reason);
+  return showsTaken(ending);
+}
+
+async function lastEndingOf(requester: Requester, id: string): Promise<HistoryItem | undefined> {
+  const { db, key } = locate(id);
+  let cursor: string | null = null;
+  do {
+    const page: RecentHistory = await requester.endedSessionsSince(0, { db: db ?? 0, prefix: key, limit: 1, cursor });
+    if (page.items.length > 0) return page.items[0];
+    ({ cursor } = page);
+  } while (cursor !== null);
+  return undefined;
+}
+
+/**
+ * Deletes a key. An impersonation's record may have been taken while the request ran in which its browser leaves it. The history then gets
+ * a second ending, from which `abandonRecords` learns that the browser has moved on.
+ * @returns the number of keys deleted
+ */
+export async function endRecord(requester: Requester, id: string, reason: Reason): Promise<number> {
+  const { deleted } = await requester.execute<'delete'>({ type: 'delete', ids: [id] }, reason);
+  const isLeft = reasonsOfBrowser.includes(reason.reason ?? null) && loginKeyOf(id)?.kind === 'impersonation';
+  if (deleted > 0 || !isLeft) return deleted;
+  const ending = await lastEndingOf(requester, id).catch(failAsRead);
+  if (!showsTaken(ending)) return 0;
+  // Within one transaction, no check can find the record.
+  const thenDo = [
+    storeCommand(id, encodeValue(''), { user: ending?.user ?? undefined }),
+    { type: 'delete', ids: [id] },
+  ] as const;
+  await requester.execute<'txn'>({ type: 'txn', guards: [{ type: 'absent', id }], thenDo, elseDo: [] }, reason);
+  return 0;
 }
 
 /**

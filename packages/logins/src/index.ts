@@ -1,5 +1,5 @@
 /** The rules of login records, for the Redis commands and the HTTP routes. */
-export { abandonRecords } from './abandon.ts';
+export { abandonRecords, endRecord } from './abandon.ts';
 export { addressIn } from './addresses.ts';
 export type { RecordName } from './callers.ts';
 export { checkRecord } from './check.ts';

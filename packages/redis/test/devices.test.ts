@@ -162,6 +162,18 @@ describe('the commands on devices', () => {
       'the administrator has logged out': [() => end('d1', 'logout'), []],
       'the browser has returned': [() => end('i2', 'impersonation-end'), ['d1', 'i1']],
       'a return to the administrator is halfway done': [() => end('i1', 'impersonation-end'), ['d1']],
+      'its last record was ended while the browser returned': [
+        () => endDevice('i2').then(() => end('i2', 'impersonation-end')),
+        ['d1', 'i1'],
+      ],
+      'its last record expired while the browser returned': [
+        () => redis.pexpire(key('i2'), 1).then(() => sleep(5).then(() => end('i2', 'impersonation-end'))),
+        ['d1', 'i1'],
+      ],
+      'an application has ended its last record twice': [
+        () => endDevice('i2').then(() => end('i2', 'application')),
+        [],
+      ],
       'a login has replaced its last record': [() => end('i2', 'replaced'), ['d1', 'i1']],
       'its last record has a new secret': [
         () => redis.call('SESSION.RENAME', key('i2'), key('i3'), 'ann'),
@@ -176,6 +188,18 @@ describe('the commands on devices', () => {
         assert.deepEqual([await abandon(), await left()], [0, remaining]);
       });
     }
+
+    it('keep one more ending for a return that comes too late, however often it is sent', async () => {
+      const endings = async () => (await server.node.client().endedSessions('ann', { prefix: key('i7') })).items;
+      await createAll('i7');
+      await endDevice('i7');
+      for (let sent = 0; sent < 3; sent += 1) assert.equal(await end('i7', 'impersonation-end'), 0);
+      assert.deepEqual(
+        (await endings()).map(({ cause, reason }) => [cause, reason]).filter(([cause]) => cause === 'deleted'),
+        [['deleted', 'impersonation-end']],
+      );
+      assert.deepEqual([await end('i8', 'impersonation-end'), await left()], [0, []]);
+    });
 
     it("end no other user's record, and need each key's user", async () => {
       await createAll('d1');

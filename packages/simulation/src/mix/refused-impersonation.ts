@@ -21,10 +21,11 @@ export async function refuseImpersonation(ports: CallerPorts, application: strin
     return;
 
   const hasReturned = inputs.random.chance(0.5);
-  const ended = hasReturned
-    ? await send('session.end', impersonation, 'REASON', 'impersonation-end')
-    : await send('session.deluser', target, 'PREFIX', prefix);
-  if (ended !== 1) return;
+  // The target can also be logged out while the request that returns is running.
+  const isLoggedOut = !hasReturned || inputs.random.chance(0.5);
+  if (isLoggedOut && (await send('session.deluser', target, 'PREFIX', prefix)) !== 1) return;
+  if (hasReturned && (await send('session.end', impersonation, 'REASON', 'impersonation-end')) !== Number(!isLoggedOut))
+    return;
   const reply = await send('session.abandon', device, admin, impersonation, target);
   // A restore may bring back or drop either record.
   if (typeof reply !== 'number' || restores.size > restoresBefore) return;

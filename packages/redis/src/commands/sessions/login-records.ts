@@ -5,6 +5,7 @@ import {
   checkRecord,
   createRecord,
   deviceTags,
+  endRecord,
   labelOfAgent,
   renameRecord,
   type Store,
@@ -128,8 +129,7 @@ export async function end(database: Database, args: readonly Buffer[]): Promise<
   const id = idIn(args[1], database, 'session.end');
   const reason = reasonIn(new Options(args, 2, { REASON: 1 }));
   database.noteWrite();
-  const { deleted } = await database.requester.execute<'delete'>({ type: 'delete', ids: [id] }, reason);
-  return deleted;
+  return await endRecord(database.requester, id, reason).catch(fail);
 }
 
 export async function abandon(database: Database, args: readonly Buffer[]): Promise<Reply> {
