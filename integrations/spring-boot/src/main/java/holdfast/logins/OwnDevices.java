@@ -31,19 +31,27 @@ record OwnDevices(RequestLogins logins, Records records) {
   long endOthers(String reason) {
     var login = confirmed();
     logins.session.requireUncommitted();
+    requireOnePerson(login);
     var state = logins.session.state();
     var renewed = logins.chain.renewalOf(login);
-    // An earlier login with this ID is probably under a former name. If not, it is still this person's own account.
-    var former = state.chain().stream()
-        .filter(one -> !one.equals(login) && one.alias() != null && one.alias().equals(login.alias()));
-    long count = logins.asCaller(() ->
-        former.mapToLong(one -> records.endAll(one.identity(), state.chain(), null, reason)).sum()
-            + records.endAll(logins.identity(), state.chain(), renewed, reason));
+    long count = logins.asCaller(() -> records.endAll(logins.identity(), state.chain(), renewed, reason));
     var chain = state.chain().stream().map(one -> one.equals(login) ? renewed : one).toList();
     logins.session.store(state.with(chain, state.authenticatedMs()));
     logins.cookies.reissue();
     logins.issueCompanion();
     return count;
+  }
+
+  /** An earlier login with this ID is under a former name, which must end, or is another person's, which must stay. */
+  private void requireOnePerson(Login login) {
+    var alias = login.alias();
+    if (alias == null || alias.isOnePerson() || logins.isSwitched()) return;
+    for (var one : logins.session.state().chain()) {
+      if (one.equals(login) || !alias.equals(one.alias()) || !records.peek(one)) continue;
+      throw new LoginsException("no device was ended, because this session has had two names with the same getId(),"
+          + " which can be one person or two. Call endAll(formerName) when you change a user's name, or declare a bean"
+          + " LoginUserId that returns a unique, lasting ID.");
+    }
   }
 
   private Login confirmed() {

@@ -146,6 +146,12 @@ final class RequestLogins {
     return derived != null && derived.name().equals(login.user()) ? derived : login.identity();
   }
 
+  /** Whether SwitchUserFilter has changed the request's user, who is then certainly not the administrator. */
+  boolean isSwitched() {
+    var authentication = Users.authenticationOf(session.context());
+    return authentication != null && users.administratorOf(authentication) != null;
+  }
+
   /** Logs the request out without Spring's own logout, which would revoke the "remember me" tokens of all devices. */
   void clear() {
     chain.abandon();

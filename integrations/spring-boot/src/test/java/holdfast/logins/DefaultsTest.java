@@ -120,8 +120,7 @@ class DefaultsTest {
     }
 
     @GetMapping("/end")
-    long end(HttpServletRequest request, String id, String confirmed) {
-      if (confirmed != null) logins.confirm(request);
+    long end(HttpServletRequest request, String id) {
       return id == null ? logins.endOthers(request) : logins.end(request, id) ? 1 : 0;
     }
   }
@@ -229,15 +228,6 @@ class DefaultsTest {
     assertThat(List.of(own.page(), thief.page())).containsExactly("anna#1 on 1", "nobody");
     logins.endAll(accountOf("annie#1"), "password-change");
     assertThat(own.page()).isEqualTo("nobody");
-  }
-
-  @Test
-  void endsLoginsUnderAFormerNameThatTheSessionHad() throws Exception {
-    var thief = new Browser("kim11");
-    var laptop = new Browser("kim11");
-    laptop.send(get("/become?user=kimberly11"));
-    assertThat(laptop.send(get("/end?confirmed=1"))).isEqualTo("1");
-    assertThat(List.of(laptop.page(), thief.page())).containsExactly("kimberly11 on 1", "nobody");
   }
 
   @Test
