@@ -201,7 +201,8 @@ final class LoginChain {
     var limit = old.isImpersonation() ? null : users.limitOf(authentication);
     var callers = from.chain().subList(0, from.chain().size() - 1);
     var renamed = create(users.identityOf(authentication), old.isImpersonation(), limit, ttlS, callers);
-    if (!records.end(old, Reasons.REPLACED)) discard(renamed, Reasons.REPLACED);
+    // SESSION.ABANDON would take the reason "replaced" for a sign that the browser still has the earlier logins.
+    if (!records.end(old, Reasons.REPLACED)) discard(renamed, Reasons.APPLICATION);
     var next = new ArrayList<>(from.chain());
     next.set(next.size() - 1, renamed);
     if (old.isImpersonation()) return from.with(next, from.authenticatedMs());

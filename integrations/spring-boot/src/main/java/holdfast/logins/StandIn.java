@@ -22,6 +22,8 @@ final class StandIn implements Server {
       "SESSION.CREATE", 3, "SESSION.CHECK", 2, "SESSION.ENDDEVICE", 2, "EVAL", 5,
       "CALLER", 2, "RENAME", 2, "PENDING", 0, "MACHINE", 0, "KEEPTTL", 0);
   private static final Map<Character, String> KINDS = Map.of('t', "transition", 'i', "impersonation");
+  private static final Set<String> REASONS_OF_BROWSER =
+      Set.of(Reasons.IMPERSONATION_END, Reasons.REPLACED, Reasons.LOGOUT);
   private static final int ID_LENGTH = 32;
   private static final int ADDRESSES_MAX = 3;
 
@@ -109,7 +111,8 @@ final class StandIn implements Server {
         for (var keys : command.all("RENAME")) leave(keys.get(0));
         yield count;
       }
-      case "SESSION.END" -> leave(words[0]);
+      case "SESSION.END" ->
+          REASONS_OF_BROWSER.contains(command.get("REASON")) ? leave(words[0]) : end(Stream.of(words[0]));
       default -> throw new LoginsException("the transition needs a server, but the URL is memory://.");
     };
   }

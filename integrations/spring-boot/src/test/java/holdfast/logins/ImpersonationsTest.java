@@ -135,4 +135,22 @@ class ImpersonationsTest {
     changePassword(desk.request());
     assertThat(List.of(desk.user(), thief.user())).containsExactly("anna", "nobody");
   }
+
+  @Test
+  void listsNoAdministratorWhoseTargetWasDeletedByItsId() {
+    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
+    standIn.send("SESSION.DELUSER", "2", "PREFIX", "shop:");
+    assertThat(desk.user()).isEqualTo("nobody");
+    assertThat(bean.devicesOf("ann")).isEmpty();
+  }
+
+  @Test
+  void listsNoAdministratorWhoseTargetWasLoggedOutWhileItGotANewName() {
+    var desk = new Browser(user("ann", 1)).become(user("bob", RANDOM_ID));
+    var request = desk.request();
+    bean.endAll("bob");
+    desk.become(request, user("robert", RANDOM_ID));
+    assertThat(desk.user()).isEqualTo("nobody");
+    assertThat(bean.devicesOf("ann")).isEmpty();
+  }
 }
