@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
@@ -152,5 +154,44 @@ class ImpersonationsTest {
     desk.become(request, user("robert", RANDOM_ID));
     assertThat(desk.user()).isEqualTo("nobody");
     assertThat(bean.devicesOf("ann")).isEmpty();
+  }
+
+  @Test
+  void keepsTheSessionIfTheReturnOvertakesACheck() {
+    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
+    afterNext("SESSION.CHECK", () -> desk.become(user("ann", 1)));
+    assertThat(List.of(desk.user(), desk.user())).containsOnly("ann");
+    assertThat(bean.devicesOf("bob")).isEmpty();
+  }
+
+  @Test
+  void keepsTheSessionIfARequestBeginsDuringTheReturn() throws Exception {
+    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
+    var overlapping = new FutureTask<>(desk::user);
+    afterNext("SESSION.END", () -> {
+      var thread = new Thread(overlapping);
+      thread.start();
+      while (thread.isAlive() && thread.getState() != Thread.State.BLOCKED) Thread.yield();
+    });
+    desk.become(user("ann", 1));
+    assertThat(List.of(overlapping.get(10, TimeUnit.SECONDS), desk.user())).containsOnly("ann");
+  }
+
+  @Test
+  void refusesAnOvertakenCheckIfTheAdministratorWasLoggedOutToo() {
+    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
+    afterNext("SESSION.CHECK", () -> {
+      desk.become(user("ann", 1));
+      bean.endAll("ann");
+    });
+    assertThat(desk.user()).isEqualTo("nobody");
+    assertThat(desk.session.isInvalid()).isTrue();
+  }
+
+  @Test
+  void givesAnOvertakenCheckNoNewSecret() {
+    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
+    afterNext("SESSION.CHECK", () -> changePassword(desk.request()));
+    assertThat(desk.user()).isEqualTo("nobody");
   }
 }
