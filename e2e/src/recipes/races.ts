@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { decodeJwt } from 'jose';
-import { Selection } from '../../../packages/client/src/operations/selection.ts';
+import { LoginSurvey, Selection } from '../../../packages/client/src/operations/selection.ts';
 import { inParallel, sleep, until } from '../../../test-kit/src/waiting.ts';
 import { Holdfast } from '../logouts/stores.ts';
 import { print } from '../stress-tests/output.ts';
@@ -111,8 +111,7 @@ export async function proveRecipes(rounds: number): Promise<void> {
   await using first = await siteAt(store.hosts[0]);
   await using second = await siteAt(store.hosts[1]);
   async function deleteUser(user: string): Promise<unknown> {
-    const { selection } = await new Selection(store.client, { user }, 'all').surveyLogins();
-    return selection.delete({});
+    return (await LoginSurvey.of(new Selection(store.client, { user }, 'all'))).delete();
   }
   const setting = { owner: first.recipes, thief: second.recipes, deleteUser };
 

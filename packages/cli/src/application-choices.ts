@@ -1,11 +1,20 @@
 /** Refuses a deletion by user that would log different people out, and offers a command for each of them. */
 import type { Selection } from '@holdfast/client/internal';
-import { type Application, locate, loginKeyOf, prefixOfSession, recordsPrefixOf } from '@holdfast/protocol';
+import {
+  type Application,
+  isPersonalPrefix,
+  locate,
+  loginKeyOf,
+  prefixOfSession,
+  recordsPrefixOf,
+} from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { shellWord } from './command-name.ts';
 import { usageError } from './parse.ts';
 
 const CHOICES_MAX = 20;
+/** A personal prefix has only a hash of the name, so the choices do not show who is who. */
+const BY_NAME = ' In Spring, each name with this ID counts as one, so give --user the name, and then any former name.';
 
 /** An option as it was typed. */
 export type TypedOption = readonly [flag: string, value: string | undefined];
@@ -18,11 +27,10 @@ export function typedOptionsOf(command: Command): readonly TypedOption[] {
   return typed;
 }
 
-/** @param prefix the given key prefix, which no choice widens */
+/** No choice widens the selection's prefix. */
 export async function severalApplications(
   selection: Selection,
   applications: readonly Application[],
-  prefix: string,
   typed: readonly TypedOption[],
 ): Promise<Error> {
   const sessionIds: string[] = [];
@@ -31,16 +39,17 @@ export async function severalApplications(
     ['holdfast delete', ...options.flat().flatMap((word) => (word === undefined ? [] : shellWord(word)))].join(' ');
   const others = typed.filter(([flag]) => flag !== '--db' && flag !== '--prefix');
   const choices = applications.slice(0, CHOICES_MAX).map((application) =>
-    prefixesOf(application, applications, sessionIds, prefix)
+    prefixesOf(application, applications, sessionIds, selection.keyPrefix)
       .map((each) =>
         commandOf([...others, ['--db', `${application.db}`], ...(each ? [['--prefix', each] as const] : [])]),
       )
       .join('; '),
   );
   const more = applications.length > CHOICES_MAX ? ` holdfast list --user shows the keys of the others.` : '';
+  const byName = applications.some(({ guards }) => guards.some(isPersonalPrefix)) ? BY_NAME : '';
   const error = usageError(
     `nothing was deleted, because this user ID has logins in ${applications.length} applications, tenants or kinds of users, and can be a different person in each`,
-    `choose one, or add --all to log them all out.${more}`.replace(/\.$/, ''),
+    `choose one, or add --all to log them all out.${byName}${more}`.replace(/\.$/, ''),
   );
   return Object.assign(error, { commands: [...choices, commandOf([...typed, ['--all', undefined]])] });
 }

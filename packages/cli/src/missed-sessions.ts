@@ -15,7 +15,7 @@ import { hasUserlessLogin } from './userless-logins.ts';
 const EXAMINED_MAX = 10_000;
 const SPELLINGS_NAMED_MAX = 5;
 const AGAIN =
-  'this user has a session again, which was created or got its user during the deletion. Run this command again';
+  'this user has a session again, which was created or got its user during the deletion. Run this command again, unless holdfast list --user shows it in another application';
 const USERLESS =
   'some sessions have no user, and were not deleted. If one of them is a login, as after an import, this user may still be logged in. See docs/using/without-a-package.md';
 

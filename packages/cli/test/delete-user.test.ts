@@ -56,14 +56,14 @@ describe('delete --user', () => {
   function beforeDeletion(action: () => Promise<unknown>) {
     const io = connectedIo();
     const { connect } = io;
-    let pending: typeof action | undefined = action;
+    let done: Promise<unknown> | undefined;
     io.connect = async (options) => {
       const connected = await connect(options);
       const execute = connected.execute.bind(connected);
       connected.execute = (async (request, each) => {
         if (/^(revoke|delete)-/.test(request.type)) {
-          await pending?.();
-          pending = undefined;
+          done ??= action();
+          await done;
         }
         return execute(request, each);
       }) as typeof execute;
@@ -174,15 +174,51 @@ describe('delete --user', () => {
     assert.deepEqual(await outcomeOf('delete --user 42 --prefix shop:'), [0, '1101']);
   });
 
-  it("ends a thief's login that begins after its look, and spares and reports a stranger's", async () => {
+  describe('for a login that begins after its look', () => {
     const guards = ['shop:', 'shop:api:'];
-    await logIn('shop:', 0, 'd', guards);
-    const withThief = beforeDeletion(() => logIn('shop:api:', 0, 'd', guards));
-    assert.deepEqual(await outcomeOf('delete --user 42', withThief), [0, '2']);
-    await logIn('shop:');
-    const withStranger = beforeDeletion(() => logIn('blog:'));
-    assert.deepEqual(await outcomeOf('delete --user 42', withStranger), [10, '1']);
-    assert.match((await client.list({ user: '42' })).items[0]?.id ?? '', /^blog:/);
+    const withPackage = () => Promise.all([logIn('shop:'), saveSession('sess:', 0, { holdfast_login: 1 })]);
+    type Case = [before: () => Promise<unknown>, meanwhile: () => Promise<unknown>];
+    const thieves: Record<string, Case> = {
+      'in the same guard': [() => logIn('shop:'), () => logIn('shop:')],
+      'in another guard': [() => logIn('shop:', 0, 'd', guards), () => logIn('shop:api:', 0, 'd', guards)],
+      'as a token': [withPackage, () => logIn('shop:', 0, 'k')],
+      'under a new session ID': [() => saveSession('sess:'), () => saveSession('sess:')],
+      'as the first record beside a session': [() => saveSession('shop:sess:'), () => logIn('shop:')],
+    };
+    const strangers: Record<string, Case> = {
+      'another prefix': [() => logIn('shop:'), () => logIn('blog:')],
+      'a tenant': [() => logIn('shop:'), () => logIn('shop:@acme:')],
+      'a tenant, beside two guards': [
+        () => Promise.all(guards.map((guard) => logIn(guard, 0, 'd', guards))),
+        () => logIn('shop:@acme:'),
+      ],
+      'another prefix, beside sessions and records': [withPackage, () => logIn('blog:')],
+      'another prefix, without packages': [() => saveSession('sess:'), () => saveSession('blog:')],
+      'another database': [() => saveSession('sess:', 1), () => saveSession('sess:', 2)],
+      'another database, beside sessions without a prefix': [() => saveSession(''), () => saveSession('', 2)],
+    };
+    for (const [name, [before, meanwhile]] of Object.entries(thieves)) {
+      it(`ends a thief's ${name}`, async () => {
+        await before();
+        const count = (await left()) + 1;
+        assert.deepEqual(await outcomeOf('delete --user 42', beforeDeletion(meanwhile)), [0, `${count}`]);
+        assert.equal(await left(), 0);
+      });
+    }
+    for (const [name, [before, meanwhile]] of Object.entries(strangers)) {
+      it(`spares and reports a stranger's in ${name}`, async () => {
+        await before();
+        const ownIds = (await client.list({ user: '42' })).items.map(({ id }) => id);
+        const { exitCode, stderr } = await run('delete --user 42', beforeDeletion(meanwhile));
+        const { items } = await client.list({ user: '42' });
+        assert.deepEqual(
+          items.map(({ id }) => ownIds.includes(id)),
+          [false],
+        );
+        assert.equal(exitCode, 4);
+        assert.match(stderr, new RegExp(`another application.* deleted so far: ${ownIds.length}`));
+      });
+    }
   });
 
   it("keeps to a token's scope that has only one of the guards", async () => {
@@ -199,6 +235,9 @@ describe('delete --user', () => {
     await client.store('\u00102:\u0011shop:\xff', 1, { user: '42' });
     for (const deleted of ['2', '0'])
       assert.deepEqual(await outcomeOf(`delete --user 42 --prefix shop: --token-file ${file}`), [0, deleted]);
+    await Promise.all([logIn('shop:', 2), client.store('\u00102:\u0011shop:\xff', 1, { user: '42' })]);
+    assert.deepEqual(await outcomeOf(`count --user 42 --token-file ${file}`), [0, '2']);
+    assert.deepEqual(await outcomeOf(`delete --user 42 --token-file ${file}`), [0, '2']);
     assert.equal(await left(), 2);
   });
 

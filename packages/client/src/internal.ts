@@ -9,6 +9,7 @@ export {
   type Identity,
   parseRequestId,
 } from './identity/identity.ts';
+export { LoginSurvey } from './operations/login-survey.ts';
 export { Operations } from './operations/operations.ts';
 export { Selection } from './operations/selection.ts';
 export { similarUsers } from './operations/similar-users.ts';

@@ -41,12 +41,12 @@ describe("the applications of a user's sessions", () => {
       assert.equal(groupsOf(record('a:', guards), record('b:')).length, 2);
   });
 
-  it('are one for the personal prefixes of one kind of user', () => {
+  it('are separate for personal prefixes, because two names with one ID can be two people', () => {
     const personal = (kind: string, digit: string) => record(`shop:${kind}:${digit.repeat(31)}:`);
     const found = surveyOf(personal('User', 'a'), personal('User', 'b'), personal('Admin', 'a')).applications();
     assert.deepEqual(
       found.map(({ guards }) => guards.length),
-      [1, 2],
+      [1, 1, 1],
     );
   });
 

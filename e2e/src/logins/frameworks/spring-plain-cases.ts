@@ -85,7 +85,7 @@ async function logOutEverywhere(site: Site): Promise<void> {
   assert.equal(await app.user(browser), null, 'a login outlived a deletion by a name that is also its ID');
 }
 
-/** Tenants that the starter cannot see have different names and equal IDs. The limit is one device. */
+/** Tenants or tables that the starter cannot see have different names and equal IDs. The limit is one device. */
 async function equalIds(site: Site): Promise<void> {
   await using app = await start(site);
   const ann = accountOf('ann');
@@ -93,8 +93,13 @@ async function equalIds(site: Site): Promise<void> {
   const browsers = [await app.addDevice(ann), await app.addDevice(bob), await app.addDevice(bob)];
   const users = () => Promise.all(browsers.map((browser) => app.user(browser)));
   assert.deepEqual(await users(), [ann.name, null, bob.name], 'the limit must count each name by itself');
-  await site.deleteByCommand(ann.id, app.instance.settings.PREFIX);
-  assert.deepEqual(await users(), [null, null, null], 'a login outlived a deletion by its ID');
+  const { PREFIX } = app.instance.settings;
+  await assert.rejects(site.deleteByCommand(ann.id, PREFIX), /nothing was deleted.*give --user the name/s);
+  assert.deepEqual(await users(), [ann.name, null, bob.name], 'a refused deletion logged somebody out');
+  await site.deleteByCommand(bob.name, PREFIX);
+  assert.deepEqual(await users(), [ann.name, null, null], 'a deletion by name must end only that name');
+  await site.servers.store.cluster.run('delete', '--user', ann.id, '--prefix', PREFIX, '--all');
+  assert.deepEqual(await users(), [null, null, null], 'a login outlived a deletion by its ID with --all');
 }
 
 /** Both releases share the sessions, and each must admit and end what the other has begun. */

@@ -1,6 +1,6 @@
 /** `delete ID...`, or `delete` with the conditions of `count`: removes sessions. */
-import { Selection } from '@holdfast/client/internal';
-import { checkCommand, checkQuery, type ListFilter, limits, locate } from '@holdfast/protocol';
+import { LoginSurvey, Selection } from '@holdfast/client/internal';
+import { checkCommand, checkQuery, type ListFilter, limits } from '@holdfast/protocol';
 import type { Command } from 'commander';
 import { severalApplications, type TypedOption, typedOptionsOf } from '../application-choices.ts';
 import { audited, deletingCommand, type WriteOptions, warnAfterResult, withClient, writeOptions } from '../command.ts';
@@ -90,13 +90,10 @@ async function deleteMany(
     const filter = await filterByCluster(io, client, options);
     const db = await databasesOf(client, filter, options);
     const isByUser = filter.user !== undefined;
-    let selection = new Selection(client, filter, db);
-    if (isByUser && !options.all) {
-      const { applications, selection: chosen } = await selection.surveyLogins();
-      if (applications.length > 1)
-        throw await severalApplications(selection, applications, locate(filter.prefix ?? '').key, typed);
-      selection = chosen;
-    }
+    const selection = new Selection(client, filter, db);
+    const survey = isByUser && !options.all ? await LoginSurvey.of(selection) : undefined;
+    if (survey !== undefined && survey.applications.length > 1)
+      throw await severalApplications(selection, survey.applications, typed);
     const otherFlags = Object.keys(options)
       .filter((name) => furtherCondition.test(name))
       .map(flagOf);
@@ -108,7 +105,7 @@ async function deleteMany(
       // Sessions are deleted in batches, and a single batch needs no progress line.
       if (steps > 1) output.hint(`deleted ${deleted} so far`);
     };
-    const deleted = await selection.delete({ ...writeOptions(options), onProgress });
+    const deleted = await (survey ?? selection).delete({ ...writeOptions(options), onProgress });
     print(output, deleted, '');
     const elsewhere = await otherDatabaseWarnings(client, filter, options);
     const warnings = deleted === 0 && elsewhere.length === 0 ? [await explainEmptyDeletion(deletion)] : elsewhere;

@@ -2,7 +2,7 @@
 
 import { historyDocument } from '@holdfast/api-json';
 import { formatTime } from '@holdfast/base';
-import { Selection, similarUsers } from '@holdfast/client/internal';
+import { LoginSurvey, Selection, similarUsers } from '@holdfast/client/internal';
 import { outsideScope, type Requester } from '@holdfast/frontend';
 import { DeviceEnding, type DeviceRow, parseName, readRows, rowNames } from '@holdfast/logins';
 import {
@@ -52,7 +52,7 @@ export const deviceRoutes: readonly Operation[] = [
         (requester) =>
           Promise.all([
             readRows(requester, search.user, selectionOf(requester, search), options),
-            selectionOf(requester, search).surveyLogins(options),
+            LoginSurvey.of(selectionOf(requester, search), options),
             similarUsers(
               search.user,
               async (user) => (await selectionOf(requester, { ...search, user }).count(options)) > 0,

@@ -64,7 +64,7 @@ function withoutIds(failure: Failure): Failure {
     case 'CLIENT_EXPIRED':
       return failure;
     case 'CONFLICT':
-      return unfinished("the user's sessions changed faster than they could be ended");
+      return failure.id === '' ? failure : unfinished("the user's sessions changed faster than they could be ended");
     default:
       return { code: 'INTERNAL', problem: `the request failed with ${failure.code}; an operator's token shows why` };
   }

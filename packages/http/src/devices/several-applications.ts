@@ -1,6 +1,6 @@
 /** The same user ID can be a different person in each application, so a logout by user must not cover several unasked. */
 import type { RequestOptions } from '@holdfast/client';
-import type { Selection } from '@holdfast/client/internal';
+import { LoginSurvey, type Selection } from '@holdfast/client/internal';
 import { type Application, RequestError, recordsPrefixOf } from '@holdfast/protocol';
 
 const NAMED_MAX = 10;
@@ -22,9 +22,10 @@ export async function checkOneApplication(
   given: Selection,
   parameter: 'application' | 'prefix',
   options: RequestOptions,
-): Promise<Selection> {
-  const { applications, selection } = await given.surveyLogins(options);
-  if (applications.length <= 1) return selection;
+): Promise<LoginSurvey> {
+  const survey = await LoginSurvey.of(given, options);
+  const { applications } = survey;
+  if (applications.length <= 1) return survey;
   const nameOf = ({ db, guards, sessionPrefixes }: Application): string => {
     const values = parameter === 'prefix' ? [...guards.map(recordsPrefixOf), ...sessionPrefixes] : guards;
     const quoted = values.map((value) => JSON.stringify(value)).join(' and ');

@@ -87,10 +87,10 @@ export const manySessions: readonly Operation[] = [
           'specify a filter, such as user or prefix',
         );
       }
-      let selection = selectionOf(requester, query);
-      if (query.user !== undefined && allApplications !== true)
-        selection = await checkOneApplication(selection, 'prefix', options);
-      return json({ deleted: await selection.delete(options) });
+      const selection = selectionOf(requester, query);
+      const isOfOne = query.user !== undefined && allApplications !== true;
+      const chosen = isOfOne ? await checkOneApplication(selection, 'prefix', options) : selection;
+      return json({ deleted: await chosen.delete(options) });
     },
   }),
   operation({

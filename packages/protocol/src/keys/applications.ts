@@ -1,7 +1,7 @@
 /** Groups the sessions of one user ID by application, because that ID can be a different person in each. */
 import { decodeStored } from '../bytes/decode-value.ts';
 import { BYTES_SIGN, locate } from './key-ids.ts';
-import { isPersonalPrefix, loginKeyOf, PERSONAL_PART_LENGTH } from './login-records.ts';
+import { loginKeyOf } from './login-records.ts';
 import { packageField, prefixOfSession } from './login-signs.ts';
 
 /** The keys in which a user ID is one person. They are in one database, and belong to one tenant and one kind of user. */
@@ -19,10 +19,13 @@ export interface Application {
 interface Prefixes {
   /** For each guard with a login, the guards that its records name as having the same users. */
   readonly guards: Map<string, Set<string>>;
-  /** A thief could begin an impersonation in another tenant, so these count for no application. */
-  readonly impersonated: Set<string>;
   /** For each prefix of other sessions, whether a login package keeps its state in one of them. */
   readonly sessions: Map<string, { readonly hasPackage: boolean; readonly keyLength: number }>;
+}
+
+/** The start that a key shares with its application's other login records, or with its other sessions. */
+export function startOfLogin(key: string): string {
+  return loginKeyOf(key)?.recordsPrefix ?? prefixOfSession(key.startsWith(BYTES_SIGN) ? key.slice(1) : key);
 }
 
 /** Collects the sessions of one user ID. A session may be added again, with its data. */
@@ -34,18 +37,16 @@ export class ApplicationSurvey {
     if (db === null) return;
     const seen: Prefixes = this.#databases.get(db) ?? {
       guards: new Map(),
-      impersonated: new Set(),
       sessions: new Map(),
     };
     this.#databases.set(db, seen);
     const record = loginKeyOf(key);
     if (record === undefined) {
-      const prefix = prefixOfSession(key.startsWith(BYTES_SIGN) ? key.slice(1) : key);
+      const prefix = startOfLogin(key);
       const hasPackage = seen.sessions.get(prefix)?.hasPackage || packageField.test(textOf(data));
       seen.sessions.set(prefix, { hasPackage, keyLength: key.length });
-    } else if (record.kind === 'impersonation') {
-      seen.impersonated.add(record.applicationPrefix);
-    } else {
+    } else if (record.kind !== 'impersonation') {
+      // A thief could begin an impersonation in another tenant, so those count for no application.
       const alike = seen.guards.get(record.applicationPrefix) ?? new Set();
       for (const guard of guardsIn(data)) alike.add(guard);
       seen.guards.set(record.applicationPrefix, alike);
@@ -82,28 +83,17 @@ export class ApplicationSurvey {
     });
     return applications.sort((left, right) => left.db - right.db || (left.prefix < right.prefix ? -1 : 1));
   }
-
-  /** If all sessions are login records in one database, returns the start that all guards with their users share. */
-  recordsScope(): { readonly db: number; readonly prefix: string } | undefined {
-    const [only, ...others] = this.#databases;
-    if (only === undefined || others.length > 0) return undefined;
-    const [db, { guards, impersonated, sessions }] = only;
-    const all = [...impersonated, ...[...guards].flatMap(([guard, alike]) => [guard, ...alike])];
-    return sessions.size > 0 ? undefined : { db, prefix: sharedStart(all) };
-  }
 }
 
-/** Joins two guards if a record of either names the other, or if they differ only in a part that belongs to one user. */
+/** Joins two guards if a record of either names the other. */
 function groupsOf(guards: Prefixes['guards']): string[][] {
-  const kindOf = (guard: string): string => (isPersonalPrefix(guard) ? guard.slice(0, -PERSONAL_PART_LENGTH) : guard);
-  const groups = new Map<string, string[]>();
-  for (const guard of guards.keys()) groups.set(kindOf(guard), [...(groups.get(kindOf(guard)) ?? []), guard]);
+  const groups = new Map([...guards.keys()].map((guard) => [guard, [guard]]));
   for (const [guard, alike] of guards) {
     for (const other of alike) {
-      const [own, others] = [groups.get(kindOf(guard)), groups.get(kindOf(other))];
+      const [own, others] = [groups.get(guard), groups.get(other)];
       if (own === undefined || others === undefined || own === others) continue;
       own.push(...others);
-      for (const moved of others) groups.set(kindOf(moved), own);
+      for (const moved of others) groups.set(moved, own);
     }
   }
   return [...new Set(groups.values())].map((group) => group.sort());

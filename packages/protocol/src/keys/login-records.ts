@@ -18,9 +18,6 @@ export const ADDRESS_TIME_TAG = 'address-time:';
 /** A letter and 31 digits end a record's key, and identify its device. */
 export const DEVICE_ID_LENGTH = 32;
 
-/** The length of the digits and the colon that end a personal prefix. */
-export const PERSONAL_PART_LENGTH = 32;
-
 const MARKER_NAME = 'transition';
 const MARKER_BYTES_MAX = 32;
 const recordKinds = { d: 'device', i: 'impersonation', k: 'token', t: 'transition' } as const;
