@@ -46,9 +46,12 @@ export function authorize<R extends Request>(principal: Principal, definition: C
       throw new RequestError(outsideScope(principal, request.type, 'a key'));
     case 'filter': {
       const filter = 'filter' in request ? narrowToScope<EventFilter>(scope, request.filter) : undefined;
-      if (filter !== undefined && (filter.id === undefined || isInScope(scope, filter.id)))
-        return { ...request, filter };
-      throw new RequestError(outsideScope(principal, request.type, 'keys'));
+      if (filter === undefined || (filter.id !== undefined && !isInScope(scope, filter.id)))
+        throw new RequestError(outsideScope(principal, request.type, 'keys'));
+      // The scope's prefix would hide a user's binary keys, which a deletion by user covers.
+      const isByUser = (request.type === 'list' || request.type === 'count') && request.filter.user !== undefined;
+      const hidesKeys = isByUser && scope.prefix !== '' && filter !== request.filter;
+      return { ...request, filter: hidesKeys ? { ...request.filter, scope } : filter };
     }
     case 'token':
       if ('token' in request && (request.token ?? principal.name) === principal.name)

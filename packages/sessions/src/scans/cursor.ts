@@ -1,5 +1,5 @@
 /** A list cursor is a checksum and the ID of the page's last item. Callers abbreviate long IDs. */
-import { invalid, type ListFilter } from '@holdfast/protocol';
+import { invalid, type ListFilter, type Narrowed, prefixOf } from '@holdfast/protocol';
 import { finish, murmur3 } from '@holdfast/tables';
 import { textOf, utf8, utf8Copy } from '../bytes.ts';
 
@@ -31,10 +31,13 @@ function idOf(cursor: string): string | undefined {
   }
 }
 
-function checkOf(id: string, filter: ListFilter, secret: string): string {
-  const conditions = Object.entries(filter)
+function checkOf(id: string, filter: Narrowed<ListFilter>, secret: string): string {
+  const { scope } = filter;
+  const conditions = Object.entries(
+    scope?.prefix ? { ...filter, scope: undefined, prefix: prefixOf(scope.db) + scope.prefix } : filter,
+  )
     .filter(([, value]) => value !== undefined)
-    // Hash every `scope` alike, as the previous release does, so that a cursor stays valid through an upgrade.
+    // A scope is hashed as the previous release narrows a filter, so that a cursor stays valid through an upgrade.
     .map(([name, value]): [string, unknown] => (name === 'scope' ? ['excludedPrefix', '\u0010'] : [name, value]))
     .sort(([left], [right]) => (left < right ? -1 : 1));
   const { bytes, length } = utf8(JSON.stringify([secret, conditions, id]));
