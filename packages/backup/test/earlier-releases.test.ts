@@ -1,10 +1,11 @@
 /** What earlier releases wrote opens in this one: data directories, keys and backups. */
 
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EmbeddedNode } from '@holdfast/node';
 import { downgradeNode } from '@holdfast/node/offline';
-import { MACHINE_VERSION_MAX } from '@holdfast/protocol';
+import { MACHINE_VERSION_MAX, verifierOf } from '@holdfast/protocol';
 import { SERVED_VERSION } from '@holdfast/sessions';
 import { unpackArchive } from '../../../test-kit/src/archive.ts';
 import { useRealNodes } from '../../../test-kit/src/real-nodes.ts';
@@ -14,8 +15,8 @@ import { restoreBackup } from '../src/index.ts';
  * Each archive holds two clusters of one node, written by that release itself. `plain` is as a killed node left it,
  * `sealed` as a stopped one did. Of each there is a full backup of revision 4, and an incremental one. The second release
  * added a Redis list, the third a quota, the seventh a stream, the eighth a login with a limit within a prefix, the
- * ninth a policy with a Redis key that has a user, the tenth three login records under a limit of one, and the eleventh
- * a helpdesk's token and a deletion with a reason.
+ * ninth a policy with a Redis key that has a user, the tenth three login records under a limit of one, the eleventh
+ * a helpdesk's token and a deletion with a reason, and the twelfth a revoked token, which is in the file `revoked-token`.
  */
 const releases = [
   { name: 'first', version: 2 },
@@ -28,6 +29,7 @@ const releases = [
   { name: 'ninth', version: 9 },
   { name: 'tenth', version: 9 },
   { name: 'eleventh', version: 10 },
+  { name: 'twelfth', version: 11 },
 ] as const;
 const CENTURY_MS = 3_153_600_000_000;
 
@@ -81,6 +83,10 @@ for (const { name, version } of releases) {
         tokens.items.map(({ role }) => role),
         ['helpdesk'],
       );
+      if (version < 11) return;
+      const verifier = verifierOf(Buffer.from(readFileSync(join(directory, 'revoked-token'), 'utf8').trim()));
+      const rights = { name: 'former', role: 'app', prefix: null, db: null, validMs: null } as const;
+      await assert.rejects(node.client().execute({ type: 'create-token', ...rights, ...verifier }), /was revoked/);
     }
 
     for (const kind of ['plain', 'sealed'] as const) {
@@ -91,7 +97,7 @@ for (const { name, version } of releases) {
         await checkLast(held);
         if (name === 'tenth' || version >= 10) await checkHistory(held);
         await stopAll();
-        assert.equal((await downgrade()).machineVersion, SERVED_VERSION);
+        if (version <= SERVED_VERSION) assert.equal((await downgrade()).machineVersion, SERVED_VERSION);
         await checkLast(await start(kind, keys));
         await stopAll();
         await assert.rejects(downgrade(), new RegExp(`switched to state machine version ${MACHINE_VERSION_MAX}`));
