@@ -125,7 +125,10 @@ export function settingsOf(options: ClientOptions): Settings {
 }
 
 /** @throws {RequestError} VALIDATION */
-export function checkOptions({ timeoutMs, signal, reason }: RequestOptions): void {
+export function checkOptions(options: RequestOptions): void {
+  if (typeof options !== 'object')
+    throw invalid(`the options are a ${typeof options}`, 'pass an object, such as { ttlMs: 60000 }');
+  const { timeoutMs, signal, reason } = options;
   if (reason !== undefined) checkReason(reason);
   if (timeoutMs !== undefined) checkTimeout(timeoutMs);
   checkSignal(signal);

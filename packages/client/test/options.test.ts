@@ -1,9 +1,22 @@
 // Tier: short
 import assert from 'node:assert/strict';
+import { freePort } from '../../../test-kit/src/free-port.ts';
 import { Client, type ClientOptions, isRequestError } from '../src/index.ts';
 import { settingsOf } from '../src/options.ts';
 
 describe('client options', () => {
+  it('refuses a value in place of the options, which the call would otherwise ignore', async () => {
+    await using client = new Client({ nodes: `127.0.0.1:${await freePort()}`, timeoutMs: 100 });
+    const calls = [
+      () => client.store('a', 1, 60_000 as never),
+      () => client.touch('a', 60_000 as never),
+      () => client.increment('a', 'n', 2 as never),
+      () => client.delete('a', 'b' as never),
+    ];
+    for (const call of calls)
+      await assert.rejects(call(), { code: 'VALIDATION', message: /the options are a (number|string)/ });
+  });
+
   for (const [nodes, addresses] of [
     ['127.0.0.1:7400', ['127.0.0.1:7400']],
     ['a:1, b:2', ['a:1', 'b:2']],
