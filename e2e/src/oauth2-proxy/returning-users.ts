@@ -91,7 +91,7 @@ export async function proveReturningUsers(users: number): Promise<void> {
         ended.add(user);
         const isSentToLogin = async () => (await jar.fetch(origin, { statuses: [200, 302] })).status === 302;
         await proxy.until(isSentToLogin, 20_000, 250);
-        assert.ok(refused.has(user), 'the session ended for another reason');
+        assert.ok(refused.has(user), `the session ended for another reason: ${proxy.output.slice(-2_000)}`);
       }),
     );
 
