@@ -109,8 +109,8 @@ const chosenSteps: readonly Step[] = [
   inLab('kubernetes', 'kubernetes', 60),
   alone('soak --rate 70 --jobs 1 --sessions 5000 --election-ms 3000', 93),
   // Even in their smoke modes, these have fixed ports, fill a core, or time their faults.
-  ...['npm-start', 'partitions', 'library-overload', 'comparison', 'proxy-restarts'].map((name) =>
-    alone(`${name} --smoke`, 1),
+  ...['npm-start', 'partitions', 'library-overload', 'comparison', 'proxy-restarts', 'shared-url', 'oauth2-proxy'].map(
+    (name) => alone(`${name} --smoke`, 1),
   ),
 ];
 
