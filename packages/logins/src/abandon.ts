@@ -1,6 +1,7 @@
 /** Ends what remains of a refused impersonation, unless its browser has moved on. */
 import type { Requester } from '@holdfast/frontend';
 import {
+  DEVICE_TAG,
   encodeValue,
   type HistoryItem,
   locate,
@@ -9,11 +10,14 @@ import {
   storeCommand,
 } from '@holdfast/protocol';
 import { isRecorded, type RecordName } from './callers.ts';
-import { failAsRead, LoginFailure } from './failures.ts';
+import { failAsRead, ignoreFailure, LoginFailure } from './failures.ts';
 import type { Reason } from './user-keys.ts';
 
 /** A package gives these reasons when a browser leaves a record, and possibly keeps the earlier ones. */
 const reasonsOfBrowser: readonly (string | null)[] = ['impersonation-end', 'replaced', 'logout'];
+
+/** How long an application's request may have run. It bounds the search in the history of all users. */
+const REQUEST_MS_MAX = 900_000;
 
 /** Whether this last ending shows that a record was taken from its browser. A renamed record has no ending. */
 function showsTaken(ending: HistoryItem | undefined): boolean {
@@ -30,33 +34,39 @@ async function wasTaken(requester: Requester, { id, user }: RecordName): Promise
 
 async function lastEndingOf(requester: Requester, id: string): Promise<HistoryItem | undefined> {
   const { db, key } = locate(id);
+  const { logTimeMs } = await requester.execute<'time'>({ type: 'time' });
+  const since = Math.max(0, logTimeMs - REQUEST_MS_MAX);
   let cursor: string | null = null;
   do {
-    const page: RecentHistory = await requester.endedSessionsSince(0, { db: db ?? 0, prefix: key, limit: 1, cursor });
+    const page: RecentHistory = await requester.endedSessionsSince(since, {
+      db: db ?? 0,
+      prefix: key,
+      limit: 1,
+      cursor,
+    });
     if (page.items.length > 0) return page.items[0];
     ({ cursor } = page);
   } while (cursor !== null);
   return undefined;
 }
 
-/**
- * Deletes a key. An impersonation's record may have been taken while the request ran in which its browser leaves it. The history then gets
- * a second ending, from which `abandonRecords` learns that the browser has moved on.
- * @returns the number of keys deleted
- */
+/** If the record was taken while its browser's request ran, adds a second ending, which shows that the browser has moved on. */
+async function noteLeaving(requester: Requester, id: string, reason: Reason): Promise<void> {
+  const ending = await lastEndingOf(requester, id);
+  if (ending === undefined || !showsTaken(ending)) return;
+  const labels = { user: ending.user ?? undefined, tags: ending.device === null ? [] : [DEVICE_TAG + ending.device] };
+  // Within one transaction, no check can find the record.
+  const thenDo = [storeCommand(id, encodeValue(''), labels), { type: 'delete', ids: [id] }] as const;
+  await requester.execute<'txn'>({ type: 'txn', guards: [{ type: 'absent', id }], thenDo, elseDo: [] }, reason);
+}
+
+/** Returns the number of keys deleted. */
 export async function endRecord(requester: Requester, id: string, reason: Reason): Promise<number> {
   const { deleted } = await requester.execute<'delete'>({ type: 'delete', ids: [id] }, reason);
   const isLeft = reasonsOfBrowser.includes(reason.reason ?? null) && loginKeyOf(id)?.kind === 'impersonation';
-  if (deleted > 0 || !isLeft) return deleted;
-  const ending = await lastEndingOf(requester, id).catch(failAsRead);
-  if (!showsTaken(ending)) return 0;
-  // Within one transaction, no check can find the record.
-  const thenDo = [
-    storeCommand(id, encodeValue(''), { user: ending?.user ?? undefined }),
-    { type: 'delete', ids: [id] },
-  ] as const;
-  await requester.execute<'txn'>({ type: 'txn', guards: [{ type: 'absent', id }], thenDo, elseDo: [] }, reason);
-  return 0;
+  // A logout must succeed, even while disks are full.
+  if (deleted === 0 && isLeft) await noteLeaving(requester, id, reason).catch(ignoreFailure);
+  return deleted;
 }
 
 /**

@@ -201,6 +201,13 @@ describe('the commands on devices', () => {
       assert.deepEqual([await end('i8', 'impersonation-end'), await left()], [0, []]);
     });
 
+    it('let a late return succeed although its ending cannot be stored', async () => {
+      await createAll('i6');
+      await endDevice('i6');
+      before('txn', () => Promise.reject(new RequestError({ code: 'NO_SPACE', problem: 'the disks are full' })));
+      assert.equal(await end('i6', 'impersonation-end'), 0);
+    });
+
     it("end no other user's record, and need each key's user", async () => {
       await createAll('d1');
       assert.equal(await redis.call('SESSION.ABANDON', key('d1'), 'bob'), 0);

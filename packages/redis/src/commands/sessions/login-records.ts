@@ -129,7 +129,7 @@ export async function end(database: Database, args: readonly Buffer[]): Promise<
   const id = idIn(args[1], database, 'session.end');
   const reason = reasonIn(new Options(args, 2, { REASON: 1 }));
   database.noteWrite();
-  return await endRecord(database.requester, id, reason).catch(fail);
+  return await endRecord(database.requester, id, reason);
 }
 
 export async function abandon(database: Database, args: readonly Buffer[]): Promise<Reply> {
