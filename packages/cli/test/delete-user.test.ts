@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { createBackup, restoreBackup } from '@holdfast/backup';
 import type { Client } from '@holdfast/client';
 import { prefixOf } from '@holdfast/protocol';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
@@ -205,6 +206,14 @@ describe('delete --user', () => {
         assert.equal(await left(), 0);
       });
     }
+    it("spares a stranger's with a further condition too", async () => {
+      await Promise.all([logIn('shop:'), saveSession('shop:sess:')]);
+      const { exitCode } = await run(
+        'delete --user 42 --min-size 1',
+        beforeDeletion(() => logIn('blog:')),
+      );
+      assert.deepEqual([exitCode, await left()], [4, 1]);
+    });
     for (const [name, [before, meanwhile]] of Object.entries(strangers)) {
       it(`spares and reports a stranger's in ${name}`, async () => {
         await before();
@@ -218,6 +227,50 @@ describe('delete --user', () => {
         assert.equal(exitCode, 4);
         assert.match(stderr, new RegExp(`another application.* deleted so far: ${ownIds.length}`));
       });
+    }
+  });
+
+  it('ends a thief who moves between two guards during the deletion', async () => {
+    const guards = ['shop:', 'shop:api:'];
+    await logIn('shop:', 0, 'd', guards);
+    const io = connectedIo();
+    const { connect } = io;
+    let hasMoved = false;
+    io.connect = async (options) => {
+      const connected = await connect(options);
+      const execute = connected.execute.bind(connected);
+      connected.execute = (async (request, each) => {
+        const answer = await execute(request, each);
+        if (request.type === 'revoke-keys' && !hasMoved) hasMoved = Boolean(await logIn('shop:', 0, 'd', guards));
+        return answer;
+      }) as typeof execute;
+      return connected;
+    };
+    assert.deepEqual([await outcomeOf('delete --user 42', io), await left()], [[0, '2'], 0]);
+  });
+
+  it('keeps a running restore from bringing back logins under prefixes that only its backup has', async () => {
+    const backup = join(directory, 'backup');
+    await Promise.all([logIn('shop:api:', 0, 'k'), saveSession('sess:', 2)]);
+    await createBackup(client, backup);
+    await redis.flushall();
+    await logIn('shop:');
+    const execute = (async (request, options) => {
+      const answer = await client.execute(request, options);
+      if (request.type === 'restore-begin') assert.deepEqual(await outcomeOf('delete --user 42'), [0, '1']);
+      return answer;
+    }) as typeof client.execute;
+    await restoreBackup({ execute }, backup, { mode: 'merge', includeDeleted: true });
+    assert.equal(await left(), 0);
+  });
+
+  it('revokes many binary keys whose prefix is no text, and a key that is its own prefix', async () => {
+    const keys = Array.from({ length: 2_500 }, () => `\u0011\xac\xed\x00\x05sess:${hex(32)}`);
+    for (const [user, ids] of Object.entries({ many: keys, few: keys.slice(0, 3), odd: ['sess:abcd1234:'] })) {
+      for (let at = 0; at < ids.length; at += 500)
+        await Promise.all(ids.slice(at, at + 500).map((id) => client.store(id, 1, { user })));
+      assert.deepEqual(await outcomeOf(`delete --user ${user}`), [0, `${ids.length}`]);
+      if (user !== 'many') assert.equal((await client.endedSessions(user)).items[0]?.cause, 'revoked');
     }
   });
 

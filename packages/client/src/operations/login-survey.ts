@@ -12,10 +12,11 @@ import {
 import { failAfter } from './delete-many.ts';
 import type { CallOptions, DeleteOptions, Selection } from './selection.ts';
 
-const PASSES_MAX = 20;
+const PASSES_MAX = 5;
+/** So many deletions can be sent together. */
+const PARTS_MAX = 64;
 const SAMPLE_ITEMS = 1_000;
-/** The next step is part of each message, because applications do not log hints. */
-const OUTRUN = 'the deletion is incomplete, because the user kept getting new sessions: repeat it';
+/** The next step is part of the message, because applications do not log hints. */
 const STRANGER =
   'this user ID has meanwhile logged in to another application, where it can be a different person: list its sessions, and delete them if they belong to the same user';
 
@@ -45,40 +46,47 @@ export class LoginSurvey {
   }
 
   /**
-   * Deletes under the prefixes that the survey has found, unless it has found several applications. A login can create a session under
-   * another prefix until its deletion, so the last pass must find none.
-   * @throws {RequestError} CONFLICT if sessions remain
+   * Deletes under the prefixes that the survey has found, until it finds no session, because a login can create one under another
+   * prefix before it ends. Where that cannot make the logout final, it deletes the whole selection.
+   * @throws {RequestError} CONFLICT if the sessions of another application remain
    */
   async delete(options: DeleteOptions = {}): Promise<number> {
-    // A deletion that finds nothing still checks the token's role, is audited, and stops late writes.
-    if (this.#parts.length === 0) return this.#selection.delete(options);
-    const { onProgress: _onProgress, reason: _reason, ...call } = options;
+    const { onProgress, reason: _reason, ...call } = options;
     let total = 0;
-    for (let pass = 0; pass < PASSES_MAX && this.applications.length <= 1; pass += 1) {
-      const parts = this.#parts;
+    for (let pass = 0; pass < PASSES_MAX && this.#parts.length > 0 && this.#parts.length <= PARTS_MAX; pass += 1) {
       total = await this.#deleteParts(options, total);
+      // The look comes second, so that it sees what a restore that has just finished has brought back.
+      const awaitsRestore = await this.#selection.awaitsRestore(call).catch(failAfter(total));
       await this.#look(call).catch(failAfter(total));
-      // The deletion under one prefix is atomic, so whatever is there now has logged in afterwards.
-      const [only] = parts.length === 1 ? parts : [];
-      const isFinal = this.#parts.every((part) => only !== undefined && covers(only, part));
-      if (isFinal) return total;
+      if (this.#parts.length === 0 && !awaitsRestore) return total;
+      if (this.#parts.length > 0 && this.applications.length > 1) {
+        const problem = `${STRANGER}; sessions deleted so far: ${total}`;
+        throw new RequestError({ code: 'CONFLICT', id: '', currentRevision: null, problem });
+      }
     }
-    const problem = `${this.applications.length > 1 ? STRANGER : OUTRUN}; sessions deleted so far: ${total}`;
-    throw new RequestError({ code: 'CONFLICT', id: '', currentRevision: null, problem });
+    // Even if it finds nothing, this checks the token's role, is audited, and keeps a restore from bringing the user's sessions back.
+    const rest = { ...options, onProgress: (deleted: number) => onProgress?.(total + deleted) };
+    return total + (await this.#selection.delete(rest).catch(failAfter(total)));
   }
 
   /** The deletions are sent together, so that a login has no time to move between the parts. Returns the new total. */
   async #deleteParts(options: DeleteOptions, deletedBefore: number): Promise<number> {
+    const parts = this.#parts;
+    const except = (id: string): boolean => !parts.some((part) => covers(part, this.#partOf(id)));
+    // A deletion with further conditions lists its sessions, so one suffices.
+    const deletions = this.#selection.isByUser
+      ? parts.map(({ prefix, db }) => [this.#selection.within(prefix, db), options] as const)
+      : [[this.#selection, { ...options, except }] as const];
     let total = deletedBefore;
     const results = await Promise.allSettled(
-      this.#parts.map(async ({ prefix, db }) => {
+      deletions.map(async ([selection, each]) => {
         let counted = 0;
         const count = (deleted: number): number => {
           [total, counted] = [total + deleted - counted, deleted];
           return total;
         };
         const onProgress = (deleted: number): void => options.onProgress?.(count(deleted));
-        count(await this.#selection.within(prefix, db).delete({ ...options, onProgress }));
+        count(await selection.delete({ ...each, onProgress }));
       }),
     );
     for (const result of results) if (result.status === 'rejected') failAfter(total)(result.reason);
@@ -106,9 +114,12 @@ export class LoginSurvey {
 
   #partOf(id: string): Part {
     const [{ db, key }, given] = [locate(id), this.#selection.keyPrefix];
-    const start = startOfLogin(key);
+    // A deletion whose prefix is a whole key would count as that of one device.
+    const start = startOfLogin(key).slice(0, key.length - 1);
     const prefix = start.startsWith(given) ? start : given;
-    return db !== null && isInScope({ db, prefix }, id) ? { db, prefix } : { db: undefined, prefix: id };
+    if (db !== null && isInScope({ db, prefix }, id)) return { db, prefix };
+    // The start of a binary key may be no text.
+    return { db: undefined, prefix: id.slice(0, id.length - key.length + 1 + start.length) };
   }
 
   /**

@@ -279,9 +279,8 @@ export class Queries {
         // any remain, add a condition that always holds. That forces a scan, which skips them.
         const isSwept = await sweeper.catchUp(nowMs);
         const { filter } = query;
-        return {
-          count: await machine().count(isSwept ? filter : { ...filter, sizeBytesMin: filter.sizeBytesMin ?? 0 }),
-        };
+        const count = await machine().count(isSwept ? filter : { ...filter, sizeBytesMin: filter.sizeBytesMin ?? 0 });
+        return filter.user === undefined ? { count } : { count, awaitsRestore: machine().restores.recordsMisses };
       }
       case 'stats': {
         await sweeper.sweep(nowMs);

@@ -1,10 +1,16 @@
-import { integer, nested, request, response } from '../../bytes/parts.ts';
+import { boolean, integer, nested, request, response, trailing } from '../../bytes/parts.ts';
 import { query } from '../definition.ts';
 import { checkFilter, filter, type ListFilter } from '../shared/list-filter.ts';
 
 export interface CountQuery {
   readonly type: 'count';
   readonly filter: ListFilter;
+}
+
+export interface CountAnswer {
+  readonly count: number;
+  /** Only for a filter with a user: whether a restore is running or a salvage awaits one, which can bring further sessions back. */
+  readonly awaitsRestore?: boolean | undefined;
 }
 
 export const count = query({
@@ -14,6 +20,6 @@ export const count = query({
   keys: 'filter',
   request: request<CountQuery>('count', { filter: nested(filter) }),
   check: ({ filter }) => checkFilter(filter),
-  answer: response<{ readonly count: number }>({ count: integer }),
+  answer: response<CountAnswer>({ count: integer, awaitsRestore: trailing(boolean) }),
   isLinearizable: () => true,
 });
