@@ -11,7 +11,7 @@ const removal = (name: Removal['case'], what: string, ...edits: Removal['edits']
 });
 
 export const removals: readonly Removal[] = [
-  removal('rule-2', 'a new session ID for a new secret', [session, 'hasNewSecret && this.#req', 'false && this.#req']),
+  removal('rule-2', 'a new session ID for a new secret', [session, 'needsNewId && this.#req', 'false && this.#req']),
   removal('rule-2', 'emptying a refused session', [
     store,
     'await remove(id);\n      return null;',

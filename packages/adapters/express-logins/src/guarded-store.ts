@@ -75,7 +75,9 @@ function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
       if (await guard.admits(id, data, isUse ? kind : 'look')) continue;
       // Another reader may have the session of an application without the package, or of a login that is not recorded yet.
       if (!isUse) return null;
-      await Promise.all(guards.map((other) => other !== guard && other.endLogins(id, data)));
+      // If the session is gone by now, the other guards' logins may have moved to a new ID.
+      if (guards.length > 1 && (await read(id)))
+        await Promise.all(guards.map((other) => other !== guard && other.endLogins(id, data)));
       await remove(id);
       return null;
     }

@@ -101,7 +101,7 @@ class MemoryRecords {
   }
 
   leave(key: string): number {
-    if (this.has(key)) this.#left.add(key);
+    if (this.has(key) || kindOf(key) === 'impersonation') this.#left.add(key);
     return this.end([key]);
   }
 
