@@ -127,6 +127,11 @@ public class HoldfastLoginsAutoConfiguration {
     }
 
     @Bean
+    FilterRegistrationBean<SessionCookieFilter> holdfastSessionCookieFilter() {
+      return new SessionCookieFilter().registration();
+    }
+
+    @Bean
     FilterRegistrationBean<LoginsFilter> holdfastLoginsFilter(
         Records records,
         Users users,

@@ -143,7 +143,7 @@ final class StandIn implements Server {
   }
 
   private long leave(String key) {
-    if (!ended.contains(key)) left.add(key);
+    if (!ended.contains(key) || kindOf(key).equals("impersonation")) left.add(key);
     return end(Stream.of(key));
   }
 

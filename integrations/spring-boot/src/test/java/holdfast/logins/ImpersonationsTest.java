@@ -165,6 +165,17 @@ class ImpersonationsTest {
   }
 
   @Test
+  void keepsTheSessionIfTheTargetIsLoggedOutDuringTheReturn() {
+    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
+    var returning = desk.request();
+    afterNext("SESSION.CHECK", () -> {
+      bean.endAll("bob");
+      desk.become(returning, user("ann", 1));
+    });
+    assertThat(List.of(desk.user(), desk.user())).containsOnly("ann");
+  }
+
+  @Test
   void keepsTheSessionIfARequestBeginsDuringTheReturn() throws Exception {
     var desk = new Browser(user("ann", 1)).become(user("bob", 2));
     var overlapping = new FutureTask<>(desk::user);
