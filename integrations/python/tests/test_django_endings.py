@@ -114,6 +114,21 @@ class AbandonedImpersonationTest(Case):
         run_in_request(self.client, lambda request: request.session.pop(auth.SESSION_KEY))
         self.assertEqual((name_of(self.client), self.own_data()), ("", {"_messages"}))
 
+    def test_an_old_copy_spares_an_administrator_whose_target_was_logged_out_during_her_return(self):
+        copy = db.SessionStore()
+        copy.update(dict(self.client.session.items()))
+        copy.save()
+
+        def go_back(request):
+            self.assertEqual(request.user, self.bob)
+            logins.end_all_devices(self.bob)
+            auth.login(request, self.ann)
+
+        run_in_request(self.client, go_back)
+        stale = self.client_class()
+        stale.cookies["sessionid"] = copy.session_key
+        self.assertEqual((name_of(stale), name_of(self.client)), ("", "ann"))
+
     def test_a_repeated_login_without_a_password_keeps_the_way_back(self):
         run_in_request(self.client, lambda request: auth.login(request, self.bob))
         self.assertEqual(self.own_data(), {"_messages", "way_back"})

@@ -30,6 +30,16 @@ class ChainsTest < ActionDispatch::IntegrationTest
     end
   end
 
+  test 'the stand-in spares an administrator whose target was logged out during her return' do
+    memory = Holdfast::Logins::Memory.new
+    chain = [["shop:login:d#{'0' * 31}", 'admin'], ["shop:login:i#{'0' * 31}", 'ann']]
+    memory.check(chain)
+    memory.delete_user('ann', 'shop:', 'application')
+    memory.delete(chain.last.first, 'impersonation-end')
+    memory.abandon(chain)
+    assert_equal [true, false], memory.check(chain)
+  end
+
   test "an administrator's logout ends the impersonation, but not the reverse" do
     log_in :admin
     post '/become'

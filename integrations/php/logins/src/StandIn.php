@@ -175,7 +175,7 @@ final class StandIn implements Connection
 
     private function leave(string $key): int
     {
-        if (!isset($this->ended[$key])) {
+        if (!isset($this->ended[$key]) || self::kindOf($key) === 'impersonation') {
             $this->left[$key] = true;
         }
 

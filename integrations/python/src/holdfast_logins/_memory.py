@@ -25,6 +25,10 @@ def _is_transition(key: str) -> bool:
     return key[-ID_LENGTH] == "t"
 
 
+def _is_impersonation(key: str) -> bool:
+    return key[-ID_LENGTH] == "i"
+
+
 @dataclass
 class _Record:
     spec: NewRecord
@@ -123,7 +127,7 @@ class MemoryRecords:
 
     def delete(self, key: str, reason: str = "") -> bool:
         with self._lock:
-            if existed := self._end(key):
+            if (existed := self._end(key)) or _is_impersonation(key):
                 self._left.add(key)
             return existed
 

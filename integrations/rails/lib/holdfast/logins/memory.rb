@@ -11,6 +11,7 @@ module Holdfast
       Entry = Struct.new(:user, :created_ms, :used_ms, :ends_ms, :state, :record, :addresses)
       ADDRESSES_MAX = 3
       TRANSITION_KEY = /login:t\h{31}\z/
+      IMPERSONATION_KEY = /login:i\h{31}\z/
 
       def initialize
         @entries = {}
@@ -37,7 +38,9 @@ module Holdfast
         end
       end
 
-      def delete(key, _reason = nil) = @monitor.synchronize { remove(key).tap { |existed| @left << key if existed } }
+      def delete(key, _reason = nil)
+        @monitor.synchronize { remove(key).tap { |existed| @left << key if existed || IMPERSONATION_KEY.match?(key) } }
+      end
 
       def abandon(chain)
         keys = chain.map(&:first).reverse

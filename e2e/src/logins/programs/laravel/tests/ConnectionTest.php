@@ -3,6 +3,7 @@ require_once __DIR__ . '/ShopTestCase.php';
 
 use Holdfast\Laravel\Logins;
 use Holdfast\Logins\RedisConnection;
+use Holdfast\Logins\StandIn;
 use Illuminate\Redis\RedisManager;
 
 class ConnectionTest extends ShopTestCase
@@ -12,6 +13,20 @@ class ConnectionTest extends ShopTestCase
         config(['holdfast.test_url' => '', 'holdfast.connection' => 'missing']);
         $this->expectExceptionMessage('the Redis client failed (Redis connection [missing] not configured');
         Logins::endAll(1);
+    }
+
+    public function testStandInSparesAnAdministratorWhoseTargetWasLoggedOutDuringHerReturn(): void
+    {
+        [$device, $impersonation] = ['shop:login:d' . str_repeat('0', 31), 'shop:login:i' . str_repeat('0', 31)];
+        $checks = [['SESSION.CHECK', $device, 'root'], ['SESSION.CHECK', $impersonation, 'ann']];
+        $standIn = new StandIn(false, null);
+        $standIn->send(...$checks);
+        $standIn->send(
+            ['SESSION.DELUSER', 'ann', 'PREFIX', 'shop:login:'],
+            ['SESSION.END', $impersonation, 'REASON', 'impersonation-end'],
+            ['SESSION.ABANDON', $device, 'root', $impersonation, 'ann'],
+        );
+        $this->assertSame([1, 0], $standIn->send(...$checks));
     }
 
     public function testSharedClientHasThePackagesTimeoutOnlyForItsCommands(): void
