@@ -27,6 +27,7 @@ export const removals: readonly Removal[] = [
     'void this.#records.noteAddress(login, address)',
     'for (const one of state.chain) void this.#records.noteAddress(one, address)',
   ]),
+  removal('overlapped-return', 'a new session ID for a return', [session, 'if (isReturn) this.#return = login;', '']),
   removal('rule-8', 'ignoring users outside the session', [
     session,
     'return userOf(this.#req.session',
