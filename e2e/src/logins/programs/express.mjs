@@ -146,7 +146,11 @@ const routes = {
     await auth.logIn(req, id);
     req.session.administrator = administrator;
   },
-  return: (req) => auth.logIn(req, req.session.administrator),
+  async return(req) {
+    // A hand-written way back often keeps the session's ID.
+    if (auth === own) own.setUser(req, req.session.administrator);
+    else await auth.logIn(req, req.session.administrator);
+  },
   async token(req) {
     await auth.logInByToken(req, req.get('authorization').split(' ')[1]);
     return { user: req.user.id };
