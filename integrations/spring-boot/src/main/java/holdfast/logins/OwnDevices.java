@@ -31,7 +31,6 @@ record OwnDevices(RequestLogins logins, Records records) {
   long endOthers(String reason) {
     var login = confirmed();
     logins.session.requireUncommitted();
-    requireOnePerson(login);
     var state = logins.session.state();
     var renewed = logins.chain.renewalOf(login);
     long count = logins.asCaller(() -> records.endAll(logins.identity(), state.chain(), renewed, reason));
@@ -39,6 +38,8 @@ record OwnDevices(RequestLogins logins, Records records) {
     logins.session.store(state.with(chain, state.authenticatedMs()));
     logins.cookies.reissue();
     logins.issueCompanion();
+    // A thief under the current name must be logged out in any case.
+    requireOnePerson(renewed);
     return count;
   }
 
@@ -48,9 +49,9 @@ record OwnDevices(RequestLogins logins, Records records) {
     if (alias == null || alias.isOnePerson() || logins.isSwitched()) return;
     for (var one : logins.session.state().chain()) {
       if (one.equals(login) || !alias.equals(one.alias()) || !records.peek(one)) continue;
-      throw new LoginsException("no device was ended, because this session has had two names with the same getId(),"
-          + " which can be one person or two. Call endAll(formerName) when you change a user's name, or declare a bean"
-          + " LoginUserId that returns a unique, lasting ID.");
+      throw new LoginsException("only the current name's devices were ended, because this session has had two names"
+          + " with the same getId(), which can be one person or two. Call endAll(formerName) when you change a"
+          + " user's name, or declare a bean LoginUserId that returns a unique, lasting ID.");
     }
   }
 

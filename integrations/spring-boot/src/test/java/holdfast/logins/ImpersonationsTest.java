@@ -114,12 +114,12 @@ class ImpersonationsTest {
   }
 
   @Test
-  void endsNothingIfAnotherPersonCannotBeToldFromANewName() {
+  void endsOnlyTheCurrentNameIfAnotherPersonCannotBeToldFromANewName() {
     var laptop = new Browser(user("ann", 42));
     var phone = new Browser(user("bob", 42));
     var desk = new Browser(user("ann", 42)).become(user("bob", 42));
     assertThatThrownBy(() -> changePassword(desk.request())).hasMessageContaining("endAll(formerName)");
-    assertThat(List.of(laptop.user(), desk.user(), phone.user())).containsExactly("ann", "bob", "bob");
+    assertThat(List.of(laptop.user(), desk.user(), phone.user())).containsExactly("ann", "bob", "nobody");
   }
 
   @Test
