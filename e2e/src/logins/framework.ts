@@ -43,7 +43,6 @@ export type CaseName =
   | 'refused-impersonation'
   | 'refused-target'
   | 'refused-copy'
-  | 'overlapped-return'
   | 'abandoned-impersonation'
   | 'header-text'
   | 'round-trips'
@@ -145,8 +144,6 @@ export interface Framework {
   readonly endsAtSavedPassword?: boolean;
   /** The administrator's "remember me" cookie outlasts the refusal of her impersonation, and logs her in again. */
   readonly remembersAfterRefusal?: boolean;
-  /** A refusal's response replaces or deletes the session's cookie, because that holds the session, or every response sets it. */
-  readonly losesCookieToRefusal?: boolean;
   /** For each case that does not apply, the reason. */
   readonly notApplicable?: Readonly<Partial<Record<CaseName, string>>>;
   /** The cases of rules that the package does not follow yet. Its page in the manual says what is missing. */

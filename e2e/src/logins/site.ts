@@ -152,14 +152,6 @@ export class Site implements AsyncDisposable {
     await this.servers.gates.hold((gate) => first.send(browser, route, { gate }), meanwhile);
   }
 
-  /** Runs `meanwhile` between the first instance's load of the session and its check of the account's record, which must then fail. */
-  async holdCheck(browser: Browser, { id }: Account, meanwhile: () => Promise<unknown>): Promise<void> {
-    const [first] = await this.pair();
-    const held = this.servers.tap.delay((words) => words[0] === 'SESSION.CHECK' && userOf(words) === id, meanwhile);
-    const request = first.user(browser).then((user) => assert.equal(user, null, 'the held request was not refused'));
-    await Promise.all([request, held]);
-  }
-
   /** Records the commands that name the account, or one of the keys. */
   watch({ id }: Account, keys: readonly string[] = []): Watch {
     return this.servers.tap.watch((words) => userOf(words) === id || words.some((word) => keys.includes(word)));

@@ -66,23 +66,6 @@ export async function outdatedCopyEndsNothing(site: Site): Promise<void> {
   }
 }
 
-/** The overlapping request, such as a poll, is refused. Its response reaches the browser after that of the return. */
-export async function overlappedReturn(site: Site): Promise<void> {
-  const [first, second] = await site.pair();
-  const [admin, ann] = [await first.register('admin'), await first.register()];
-  const desk = await first.addDevice(admin);
-  await first.call(desk, `impersonate/${ann.name}`);
-  let returned = desk;
-  await site.holdCheck(desk, ann, async () => {
-    await second.call(desk, 'return');
-    returned = desk.copy();
-  });
-  await site.assertIn(returned, admin, 'a request that overlapped the return emptied its session');
-  if (!site.framework.losesCookieToRefusal)
-    await site.assertIn(desk, admin, "a request that overlapped the return replaced the browser's cookie");
-  assert.deepEqual([(await site.keys(admin)).length, await site.keys(ann)], [1, []]);
-}
-
 /** The cart stands for the administrator's ID, which a hand-written way back would log in again without any record. */
 export async function abandonedSessionIsEmptied(site: Site): Promise<void> {
   const [first, second] = await site.pair();

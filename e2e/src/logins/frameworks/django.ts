@@ -19,8 +19,7 @@ const inSession = inFile('_session.py');
 const inSignals = inFile('_signals.py');
 const inAccounts = inFile('_accounts.py');
 const inUsers = inFile('_users.py');
-const REFUSAL =
-  'self._empty_refused()\n                self._keep_cookie_of(Login.parse(stored))\n                return {}';
+const REFUSAL = 'self._empty_refused()\n                return {}';
 
 function variant(engine: string, env: Record<string, string> = {}): Variant {
   return {
@@ -135,7 +134,7 @@ export const djangoVariants: Readonly<Record<string, Variant>> = {
   },
   'Django with cached_db': variant('cached_db', { CACHE_ALIAS: 'sessions' }),
   'Django with the database': variant('db'),
-  'Django with signed cookies': { ...variant('signed_cookies'), losesCookieToRefusal: true },
+  'Django with signed cookies': variant('signed_cookies'),
   'Django with allauth': {
     ...variant('cache', { ALLAUTH: '1', CACHE_ALIAS: 'sessions' }),
     ownCases: { ...djangoCases, ...allauthCases },

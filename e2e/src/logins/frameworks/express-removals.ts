@@ -11,7 +11,7 @@ const removal = (name: Removal['case'], what: string, ...edits: Removal['edits']
 });
 
 export const removals: readonly Removal[] = [
-  removal('rule-2', 'a new session ID for a new secret', [session, 'needsNewId && this.#req', 'false && this.#req']),
+  removal('rule-2', 'a new session ID for a new secret', [session, 'hasNewSecret && this.#req', 'false && this.#req']),
   removal('rule-2', 'emptying a refused session', [
     store,
     'await remove(id);\n      return null;',
@@ -27,7 +27,6 @@ export const removals: readonly Removal[] = [
     'void this.#records.noteAddress(login, address)',
     'for (const one of state.chain) void this.#records.noteAddress(one, address)',
   ]),
-  removal('overlapped-return', 'a new session ID for a return', [session, 'if (isReturn) this.#return = login;', '']),
   removal('rule-8', 'ignoring users outside the session', [
     session,
     'return userOf(this.#req.session',

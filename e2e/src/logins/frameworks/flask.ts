@@ -121,7 +121,6 @@ export const flaskVariants: Readonly<Record<string, Variant>> = {
   'Flask with cookie sessions': {
     ...flask,
     env: { COOKIE_SESSIONS: '1' },
-    losesCookieToRefusal: true,
     ownCases: { ...flask.ownCases, expiry: { run: expiryFollowsCookie, needs: 'tap' } },
   },
   'Flask with a cluster client': {

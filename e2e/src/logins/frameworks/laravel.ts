@@ -79,7 +79,6 @@ function variant(suite: PhpSuite, isCluster = false): Variant {
       ...(settings.TENANT ? [`--tenant=${settings.TENANT}`] : []),
     ],
     cookies: { session: 'laravel_session', login: 'holdfast_login_web' },
-    losesCookieToRefusal: true,
     isCluster,
     ...(isCluster && { notApplicable: { 'wrong-url': OWN_CLIENT, 'wrong-token': OWN_CLIENT } }),
   };

@@ -29,7 +29,7 @@ export const removals: readonly Removal[] = [
     'rule-5',
     'a new ID for a secret',
     'session_state',
-    'if is_return || (login.secrets - Array(stored).flatten).any?',
+    'if (login.secrets - Array(stored).flatten).any?',
     'if false',
   ),
   removal('rule-8', 'an exception for tokens', 'devise_hooks', ' && all[:store] != false', ''),

@@ -102,7 +102,6 @@ function rails(suite: RubySuite, logins: 'Devise' | 'hand-made', store?: string)
           'token-requests': { run: own.bypassForTokens, isSlow: true },
         }
       : {},
-    losesCookieToRefusal: store === undefined,
     env: isDevise ? { DEVISE: '1' } : {},
     cookies: { session: '_session_id', login: isDevise ? 'remember_user_token_holdfast' : 'remember_user_holdfast' },
   };

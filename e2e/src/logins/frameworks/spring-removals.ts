@@ -15,7 +15,7 @@ export const springRemovals: readonly Removal[] = [
     'session.invalidate();',
     'session.removeAttribute(SPRING_SECURITY_CONTEXT_KEY);',
   ),
-  removal('rule-5', 'a new session ID for a new secret', 'LoginSession', 'if ((hasNewSecret || ', 'if ((false || '),
+  removal('rule-5', 'a new session ID for a new secret', 'LoginSession', 'if (hasNewSecret && ', 'if (false && '),
   removal('rule-9', 'hiding the user of a failed request', LOGINS, 'hasFailed = true;', ''),
   removal('rule-11', 'refusing old logins', LOGINS, 'if (chain.admits(Login.withoutSecret(user)))', 'if (true)'),
   removal(

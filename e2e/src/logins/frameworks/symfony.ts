@@ -109,7 +109,7 @@ const removals: readonly Removal[] = [
     [session, '$session->replace(', 'count('],
     [session, '$session->invalidate();', '$session->remove($this->tokenField);'],
   ),
-  removal('rule-5', 'a new session ID for a new secret', [session, '$session->migrate($deletesOld);', '']),
+  removal('rule-5', 'a new session ID for a new secret', [session, '$session->migrate(true);', '']),
   removal('rule-8', 'ignoring tokens', [subscriber, 'ApiTokens::isCertain($event))', 'false)']),
   removal('rule-9', 'forgetting the user', [firewall, '$this->ignoreToken();', 'return;']),
   removal('password', 'noticing a new password', [changes, '$this->accountChanged($before, $saved);', '']),

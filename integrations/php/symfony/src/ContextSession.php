@@ -17,8 +17,6 @@ final class ContextSession
 {
     /** The request's attribute that makes a firewall save its token in the session. */
     public const FIREWALL_RUN = '_security_firewall_run';
-    /** The request's attribute that names the session's cookie, if an impersonation has been refused. */
-    public const KEPT_COOKIE = '_holdfast_kept_cookie';
     public const TOKEN_PREFIX = '_security_';
     private const STATE_PREFIX = '_holdfast_';
     /** One field for all contexts. */
@@ -132,12 +130,12 @@ final class ContextSession
     }
 
     /** Gives the session a new ID, unless this request already has. */
-    public function changeId(bool $deletesOld = true): void
+    public function changeId(): void
     {
         $session = $this->request()->getSession();
         $session->start();
         if ($session->getId() === $this->request()->cookies->get($session->getName())) {
-            $session->migrate($deletesOld);
+            $session->migrate(true);
         }
     }
 
@@ -162,9 +160,6 @@ final class ContextSession
     public function clear(): void
     {
         $session = $this->request()->getSession();
-        if (count($this->state()['chain'] ?? []) > 1) {
-            $this->request()->attributes->set(self::KEPT_COOKIE, $session->getName());
-        }
         $kept = array_filter($session->all(), fn ($name) => $this->outlivesClearing("$name"), ARRAY_FILTER_USE_KEY);
         unset($kept[$this->tokenField], $kept[$this->stateField]);
         $session->invalidate();

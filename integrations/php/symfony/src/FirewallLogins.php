@@ -239,9 +239,6 @@ final class FirewallLogins extends SessionLogins
         if ($hasNewSecret) {
             $this->session->changeId();
             $this->cookie->noteNewSecret();
-        } elseif (count($this->chain) < count($this->session->state()['chain'] ?? [])) {
-            // The old ID stays for requests that overlap this return. Symfony deletes the cookie of an unknown one.
-            $this->session->changeId(deletesOld: false);
         }
         $this->session->setState($this->state());
     }

@@ -48,8 +48,8 @@ final class LoginsSubscriber implements EventSubscriberInterface
             // Before the session is deleted, so that a failed logout can be repeated.
             LogoutEvent::class => ['onLogout', 512],
             TokenDeauthenticatedEvent::class => 'onDeauthenticated',
-            // Before the firewall saves its token, and after the session's listener has written its cookie.
-            KernelEvents::RESPONSE => [['onResponse', 1], ['onSessionSaved', -1001]],
+            // Before the firewall saves its token.
+            KernelEvents::RESPONSE => ['onResponse', 1],
         ];
     }
 
@@ -135,17 +135,5 @@ final class LoginsSubscriber implements EventSubscriberInterface
             $logins->settleResponse($event->getResponse());
         }
         $this->logins->noteResponse();
-    }
-
-    /** If a refused request has overlapped the return from its impersonation, the browser's cookie is a new one. */
-    public function onSessionSaved(ResponseEvent $event): void
-    {
-        $name = $event->getRequest()->attributes->get(ContextSession::KEPT_COOKIE);
-        $headers = $event->getResponse()->headers;
-        foreach ($name === null ? [] : $headers->getCookies() as $cookie) {
-            if ($cookie->getName() === $name && $cookie->isCleared()) {
-                $headers->removeCookie($name, $cookie->getPath(), $cookie->getDomain());
-            }
-        }
     }
 }

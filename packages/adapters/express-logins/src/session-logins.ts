@@ -53,8 +53,6 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   #isRefused = false;
   /** The login ended after this request was admitted with it, so the request may not begin another. */
   #hasEnded = false;
-  /** The request's return from an impersonation, which the application may not have awaited. */
-  #return: Promise<void> | undefined;
 
   constructor(req: Request, res: ServerResponse, guard: Guard) {
     this.#req = req;
@@ -98,7 +96,7 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   /** Whether the records already match the session, as they do after most requests. */
   get isSettled(): boolean {
-    if (this.#isRefused || this.#mustChangeId()) return false;
+    if (this.#isRefused) return false;
     const last = this.#state.chain.at(-1);
     try {
       if (this.#user() !== last?.user) return false;
@@ -112,15 +110,10 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   /** Makes the records match the session. */
   async settle(): Promise<void> {
-    if (this.#mustChangeId()) await this.#return;
     // express-session sends a cookie for every new ID, and a cache could give that of a public page to other visitors.
     if (this.#isRefused && Object.keys(this.#req.session ?? {}).length <= 1) this.#req.sessionID = undefined;
     this.#isRefused = false;
-    if (await this.#orDetach(async () => this.#user() !== undefined)) {
-      await this.start();
-      if (this.#mustChangeId()) await this.#orDetach(() => this.#store(this.#state, true));
-      return;
-    }
+    if (await this.#orDetach(async () => this.#user() !== undefined)) return this.start();
     delete this.#req.session?.[this.#field];
     if (this.#req.session && this.#impersonated) emptyAfterLogout(this.#req.session, this.#impersonated);
     await this.#logOutFrom(0, 'logout');
@@ -146,10 +139,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
       const isReplacing = isAuthenticated && this.#state.chain[0]?.user !== user;
       if (isReplacing) await this.#logOutFrom(0, 'replaced');
       const position = this.#state.chain.findIndex((login) => login.user === user);
-      const isReturn = position !== -1 && position < this.#state.chain.length - 1;
-      const login = position === -1 ? this.#addLogin(user) : this.#repeatLogin(position, isAuthenticated);
-      if (isReturn) this.#return = login;
-      await login;
+      if (position === -1) await this.#addLogin(user);
+      else await this.#repeatLogin(position, isAuthenticated);
       if (!isReplacing || this.#impersonated === undefined) return;
       emptyAfterLogin(this.#session(), this.#impersonated, this.#options);
       await this.#settleOthers();
@@ -255,23 +246,23 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   /** A repeated login, or the return from an impersonation, keeps its record. */
   async #repeatLogin(position: number, isAuthenticated: boolean): Promise<void> {
-    await this.#logOutFrom(position + 1, 'impersonation-end');
+    const left = this.#leaveFrom(position + 1);
     const state = await this.#extended();
+    // The session is saved first, so that a request which finds these records gone also finds the return.
     await this.#store(isAuthenticated ? { ...state, authenticatedMs: Date.now() } : state, false);
+    await Promise.all(left.map((login) => this.#records.logOut(login, 'impersonation-end')));
   }
 
-  /** A request that overlaps a return is refused, and deletes the session under its old ID. Only a response can deliver a new one. */
-  #mustChangeId(): boolean {
-    if (this.#return === undefined || this.#req.sessionID !== this.#loadedId) return false;
-    return this.#guard.running.has(this) && !this.#hasSentHeaders();
-  }
-
-  /** Ends the logins from this position of the chain on. The last authentication was for one of them. */
   async #logOutFrom(position: number, reason: string): Promise<void> {
+    await Promise.all(this.#leaveFrom(position).map((login) => this.#records.logOut(login, reason)));
+  }
+
+  /** Removes and returns the logins from this position of the chain on. The last authentication was for one of them. */
+  #leaveFrom(position: number): readonly Login[] {
     const { chain, ttlMs } = this.#state;
-    if (position >= chain.length) return;
-    this.#state = position === 0 ? anonymous : { chain: chain.slice(0, position), ttlMs, authenticatedMs: 0 };
-    await Promise.all(chain.slice(position).map((login) => this.#records.logOut(login, reason)));
+    if (position < chain.length)
+      this.#state = position === 0 ? anonymous : { chain: chain.slice(0, position), ttlMs, authenticatedMs: 0 };
+    return chain.slice(position);
   }
 
   /** Makes the records last as long as the session. */
@@ -294,8 +285,8 @@ export class SessionLogins implements RequestLogins, RunningRequest {
   }
 
   /** Saves the session before the response, which a browser's next request could otherwise overtake. */
-  async #store(state: State, needsNewId: boolean): Promise<void> {
-    const previousId = needsNewId && this.#req.sessionID === this.#loadedId ? this.#loadedId : undefined;
+  async #store(state: State, hasNewSecret: boolean): Promise<void> {
+    const previousId = hasNewSecret && this.#req.sessionID === this.#loadedId ? this.#loadedId : undefined;
     if (previousId !== undefined) {
       this.#checkHeaders();
       // A handler whose response is held may still change the session, so it is copied only afterwards.

@@ -1,7 +1,7 @@
 // Tier: short
 /** The return from an impersonation, in an application that only sets the session's user. */
 import assert from 'node:assert/strict';
-import type { Request, RequestHandler } from 'express';
+import type { RequestHandler } from 'express';
 import { expressLogins } from '../src/index.ts';
 import { fields, memory, sessions, useApplications } from './application.ts';
 
@@ -56,7 +56,7 @@ describe('expressLogins, at the return from an impersonation', () => {
       const afterNextLoad = interceptLoads();
       const { browser, counts } = await impersonating(finish);
       afterNextLoad(() => browser('back'));
-      assert.deepEqual([await browser('user'), await browser('user'), await counts()], [null, 'admin', [1, 0]]);
+      assert.deepEqual([await browser('user'), await browser('user'), await counts()], ['admin', 'admin', [1, 0]]);
       assert.equal(Object.keys(Reflect.get(memory.store, 'sessions')).length, 1);
     });
   }
@@ -68,7 +68,7 @@ describe('expressLogins, at the return from an impersonation', () => {
       res.json(null);
     });
     afterNextLoad(() => browser('back'));
-    assert.deepEqual([await browser('user'), await browser('user'), await counts()], [null, 'admin', [1, 0]]);
+    assert.deepEqual([await browser('user'), await browser('user'), await counts()], ['admin', 'admin', [1, 0]]);
   });
 
   it("keeps another guard's login if a request overlaps the return", async () => {
@@ -77,36 +77,27 @@ describe('expressLogins, at the return from an impersonation', () => {
     const { browser } = await impersonating((_req, res) => void res.json(null), staff);
     await browser('staff');
     afterNextLoad(() => browser('back'));
-    assert.deepEqual([await browser('user'), await browser('user')], [null, 'admin']);
+    assert.deepEqual([await browser('user'), await browser('user')], ['admin', 'admin']);
     assert.equal((await staff.devicesOf('sue')).length, 1);
   });
 
-  it('keeps what the handler writes through an earlier reference to the session', async () => {
-    const { browser } = await impersonating(async (req, res) => {
-      const session = fields(req);
-      await req.logins.start();
-      session.visits = Number(session.visits ?? 0) + 1;
-      res.json(session.visits);
-    });
-    assert.deepEqual([await browser('back'), await browser('back')], [1, 2]);
-  });
-
-  it("keeps the session's ID if the response has begun", async () => {
-    const { browser, counts } = await impersonating(() => {});
-    assert.deepEqual([await browser('late/admin'), await browser('user'), await counts()], [null, 'admin', [1, 0]]);
-  });
-
-  it("keeps the session's ID if the response has ended, as in a socket's handler", async () => {
-    let request: Request | undefined;
-    const { browser, counts } = await impersonating((req, res) => {
-      fields(req).userId = 'ann';
-      request = req;
-      res.json(null);
-    });
+  it('saves the session before it ends the record, so that a refused request finds the return', async () => {
+    const { store } = memory;
+    const { set } = store;
+    const { browser, counts } = await impersonating((_req, res) => void res.json(null));
+    const countsAtSave: number[][] = [];
+    store.set = (id, data, done) =>
+      void counts().then((each) => {
+        countsAtSave.push(each);
+        set.call(store, id, data, done);
+      });
     await browser('back');
-    assert.ok(request);
-    fields(request).userId = 'admin';
-    await request.logins.start();
-    assert.deepEqual([await browser('user'), await counts()], ['admin', [1, 0]]);
+    assert.deepEqual(
+      [countsAtSave[0], await counts()],
+      [
+        [1, 1],
+        [1, 0],
+      ],
+    );
   });
 });

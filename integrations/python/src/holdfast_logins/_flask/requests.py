@@ -34,7 +34,6 @@ from .state import (
     failing_safely,
     forget_user,
     has_user,
-    keep_session_cookie,
     login_fields,
     note_session,
     note_session_after_login,
@@ -317,17 +316,12 @@ def _end_cleared_login(response: Response) -> Response:
 
 
 def _before_saving(response: Response) -> Response:
-    state, presented = request_state(), _presented_login()
+    state = request_state()
     if state.login and has_user():
         follow_session(state.login, state.has_kept_expiry)
-        if presented and len(state.login.claims) < len(presented.claims):
-            # A request that overlaps this return is refused, and deletes the session under its old ID.
-            change_session_id()
     elif state.is_refused:
         # Flask-Login writes this into a session that is not empty, which would give a refusal a new cookie.
         session.pop("_fresh", None)
-        if presented and presented.is_impersonation:
-            keep_session_cookie()
     return response
 
 

@@ -96,12 +96,6 @@ def change_session_id() -> None:
         regenerate(session)
 
 
-def keep_session_cookie() -> None:
-    """After a return, the browser's cookie names a new session. `refuse` has already deleted the stored old one."""
-    if not session and hasattr(current_app.session_interface, "regenerate"):
-        session.modified = False
-
-
 def forget_user() -> None:
     login_manager()._update_request_context_with_user()
 

@@ -12,7 +12,6 @@ from typing import Any
 from asgiref.sync import sync_to_async
 from django.conf import settings
 from django.contrib.auth import BACKEND_SESSION_KEY, HASH_SESSION_KEY, SESSION_KEY
-from django.contrib.sessions.backends import signed_cookies
 from django.contrib.sessions.backends.base import SessionBase
 from django.http import HttpRequest
 
@@ -69,7 +68,6 @@ class CheckedSession(SessionBase):
         self._impersonation_data: dict[str, Any] = {}
         self._has_started_login = False
         self._must_renew = False
-        self._keeps_cookie = False
         self.is_only_read = False
         self.is_machine = False
         context = current_context()
@@ -97,10 +95,9 @@ class CheckedSession(SessionBase):
             if data.get(SESSION_KEY) is None:
                 data.pop(SESSION_FIELD, None)
                 return data
-            stored, login = data.get(SESSION_FIELD), self._admitted_login(data)
+            login = self._admitted_login(data)
             if login is None:
                 self._empty_refused()
-                self._keep_cookie_of(Login.parse(stored))
                 return {}
         except Exception as error:
             self._failure = error
@@ -108,10 +105,6 @@ class CheckedSession(SessionBase):
         self.login, self._auth_hash, self._ends_if_cleared = login, data.get(HASH_SESSION_KEY), True
         self._impersonation_data = deepcopy(data) if login.is_impersonation else {}
         return data
-
-    def is_empty(self) -> bool:
-        # The middleware deletes the cookie of an empty session, and leaves that of an unmodified one alone.
-        return super().is_empty() and (self.modified or not self._keeps_cookie)
 
     def save(self, must_create: bool = False) -> None:
         if self._failure:
@@ -212,12 +205,6 @@ class CheckedSession(SessionBase):
             self.clear()
         else:
             self._flush_data()
-
-    def _keep_cookie_of(self, refused: Login | None) -> None:
-        """If the request has overlapped the return from this impersonation, the browser's cookie is a new one."""
-        must_write = settings.SESSION_SAVE_EVERY_REQUEST or isinstance(self, signed_cookies.SessionStore)
-        if refused and refused.is_impersonation and not must_write:
-            self._keeps_cookie, self.modified = True, False
 
     def _flush_data(self) -> None:
         self._impersonation_data = {}

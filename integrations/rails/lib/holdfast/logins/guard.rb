@@ -96,7 +96,7 @@ module Holdfast
       def refused? = @is_refused
       def resumed? = @is_resumed
       def user?(user) = !@login.nil? && @login.user == id_of(user)
-      def drop_empty_session = @state.drop_if_empty(@refused_login)
+      def drop_empty_session = @state.drop_if_empty
       def inspect = "#<#{self.class} #{@scope.name}>"
 
       def check_once
@@ -341,7 +341,6 @@ module Holdfast
         @guards.timed_out << @scope.name if @scope.timed_out?(session)
         @state.empty(*('flash' if refused&.impersonation?))
         @is_refused = true
-        @refused_login = refused
         @login = nil
       end
 

@@ -22,9 +22,7 @@ module Holdfast
 
       def write(login)
         stored = session[@scope.field]
-        # A request that overlaps a return is refused, and deletes the session under its old ID.
-        is_return = Array(stored).size > login.claims.size
-        set_option(:renew, true) if is_return || (login.secrets - Array(stored).flatten).any?
+        set_option(:renew, true) if (login.secrets - Array(stored).flatten).any?
         { @scope.field => login.dump, @scope.required_field => login.dump_required }.each do |key, value|
           next if session[key] == value
 
@@ -77,15 +75,12 @@ module Holdfast
       end
 
       # Deletes the cookie of a session that holds nothing. A shared cache could give a new one to other visitors.
-      # After the return from a `refused` impersonation, the browser's cookie names another stored session, and stays.
-      def drop_if_empty(refused)
+      def drop_if_empty
         # Rails stores a new CSRF token only when it saves the session.
         @request.try(:commit_csrf_token)
         return unless (session.keys - ['session_id']).empty?
 
         set_option(:skip, true)
-        return if refused&.impersonation? && !cookie_store?
-
         options = Rails.configuration.session_options
         cookies.delete(options[:key] || '_session_id', options.slice(:path, :domain, :secure))
       end
@@ -101,7 +96,6 @@ module Holdfast
 
       def session = @request.session
       def cookies = @request.cookie_jar
-      def cookie_store? = Rails.configuration.session_store&.<=(ActionDispatch::Session::CookieStore)
       def keys_of_other_scopes = Logins.settings.scopes.flat_map(&:session_keys) - @scope.session_keys
       def copy(value) = value.is_a?(Hash) ? value.transform_values { |inner| copy(inner) } : value
 

@@ -127,11 +127,6 @@ public class HoldfastLoginsAutoConfiguration {
     }
 
     @Bean
-    FilterRegistrationBean<SessionCookieFilter> holdfastSessionCookieFilter() {
-      return new SessionCookieFilter().registration();
-    }
-
-    @Bean
     FilterRegistrationBean<LoginsFilter> holdfastLoginsFilter(
         Records records,
         Users users,

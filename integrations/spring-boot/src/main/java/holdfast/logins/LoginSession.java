@@ -11,12 +11,10 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.security.core.Authentication;
 import org.springframework.web.util.WebUtils;
 
-/** Keeps one request's {@link SessionState} in its session, whose ID changes with a new secret or a return. */
+/** Keeps one request's {@link SessionState} in its session, whose ID changes whenever it gets a new secret. */
 final class LoginSession {
   /** For a session that never expires. Browsers keep no cookie for longer. */
   private static final long FOREVER_S = 400 * 86_400;
-  /** Spring Session's filter sets this attribute of the request. */
-  private static final String SESSION_REPOSITORY = "org.springframework.session.SessionRepository";
 
   final Leftovers leftovers = new Leftovers();
 
@@ -145,20 +143,11 @@ final class LoginSession {
     if (response.isCommitted()) throw new LoginsException("the session's ID must change, but the response has begun.");
   }
 
-  /**
-   * A request that overlaps a return is refused, and Spring Session then deletes the ID that it has loaded. A new ID
-   * would not protect a container's session, whose object both requests share.
-   */
-  private boolean needsIdForReturn(SessionState next) {
-    boolean isReturn = next.chain().size() < state.chain().size();
-    return isReturn && request.getAttribute(SESSION_REPOSITORY) != null && !response.isCommitted();
-  }
-
   private void write(HttpSession session, SessionState next) {
     if (next.equals(state) && session.getAttribute(SessionState.ATTRIBUTE) != null) return;
     synchronized (WebUtils.getSessionMutex(session)) {
       boolean hasNewSecret = !state.chain().containsAll(next.chain());
-      if ((hasNewSecret || needsIdForReturn(next)) && session.getId().equals(loadedId)) {
+      if (hasNewSecret && session.getId().equals(loadedId)) {
         requireUncommitted();
         request.changeSessionId();
       }

@@ -58,10 +58,7 @@ final class RequestLogins {
   void admit() {
     failingClosed(() -> {
       var loaded = session.load(users);
-      if (!chain.admit(loaded, cookies::present) && !admitsAfterReturn(loaded.chain())) {
-        if (loaded.chain().size() > 1) SessionCookieFilter.keepCookie(request);
-        session.invalidate();
-      }
+      if (!chain.admit(loaded, cookies::present) && !admitsAfterReturn(loaded.chain())) session.invalidate();
       if (session.state().current() == null) cookies.admit(chain::admits);
     });
   }
