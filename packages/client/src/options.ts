@@ -126,8 +126,8 @@ export function settingsOf(options: ClientOptions): Settings {
 
 /** @throws {RequestError} VALIDATION */
 export function checkOptions(options: RequestOptions): void {
-  if (typeof options !== 'object')
-    throw invalid(`the options are a ${typeof options}`, 'pass an object, such as { ttlMs: 60000 }');
+  if (typeof options !== 'object' || Array.isArray(options) || options instanceof Date)
+    throw invalid('a value was given in place of the options', 'pass an object, such as { ttlMs: 60000 }');
   const { timeoutMs, signal, reason } = options;
   if (reason !== undefined) checkReason(reason);
   if (timeoutMs !== undefined) checkTimeout(timeoutMs);

@@ -11,10 +11,12 @@ describe('client options', () => {
       () => client.store('a', 1, 60_000 as never),
       () => client.touch('a', 60_000 as never),
       () => client.increment('a', 'n', 2 as never),
-      () => client.delete('a', 'b' as never),
+      () => client.delete('a', ['b'] as never),
+      () => client.store('a', 1, new Date() as never),
+      () => client.deleteByUser('ann', 'kept' as never),
+      () => client.deleteMatching({ user: 'ann' }, 5 as never),
     ];
-    for (const call of calls)
-      await assert.rejects(call(), { code: 'VALIDATION', message: /the options are a (number|string)/ });
+    for (const call of calls) await assert.rejects(call(), { code: 'VALIDATION', message: /in place of the options/ });
   });
 
   for (const [nodes, addresses] of [
