@@ -7,9 +7,10 @@ import { MACHINE_VERSION_MAX } from '../../../packages/protocol/src/machine-vers
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
-import { type ClusterProcess, holdfast, NodeProcess } from '../cluster-process.ts';
+import { type ClusterProcess, commandIn, holdfast, NodeProcess } from '../cluster-process.ts';
 import { segmentsOf } from '../log-trimming.ts';
 import { Pace } from '../pace.ts';
+import { runProgram } from '../program.ts';
 import { RedisWriter } from './redis-writer.ts';
 import { StoreLoad } from './store-load.ts';
 
@@ -29,6 +30,7 @@ export class LoadedCluster implements AsyncDisposable {
   readonly #pace = new Pace();
   #stores: StoreLoad | undefined;
   #members = '';
+  #previousCommand = '';
 
   static async start(processes: ClusterProcess, flags: readonly string[], executable: string): Promise<LoadedCluster> {
     const redisAddresses = new Map<NodeProcess, string>();
@@ -41,6 +43,7 @@ export class LoadedCluster implements AsyncDisposable {
       await node.start([...commonFlags(redisAddresses.get(node)), ...identity, ...flags], executable);
     }
     const cluster = new LoadedCluster(processes, redisAddresses);
+    cluster.#previousCommand = executable;
     cluster.#stores = await StoreLoad.start(processes.addresses, cluster.#pace);
     await cluster.settle();
     cluster.#members = await cluster.run('members', '--json');
@@ -121,11 +124,24 @@ export class LoadedCluster implements AsyncDisposable {
     // A node that could not read its directory would have rejoined under a new id.
     assert.equal(await this.run('members', '--json'), this.#members);
     for (const { stderr } of this.#processes.nodes) assert.doesNotMatch(stderr, /damaged/);
+    for (const address of this.#processes.addresses) await this.#logOutThrough(address);
     const listeners = this.#redis.flatMap(({ addresses }) => addresses);
     const counts: number[] = [];
     for (const writer of this.#redis) counts.push(await writer.verify(listeners));
     const users = await this.#stores?.verify();
     return `${users} users of the stores served, ${ids.length} native and ${counts.join(' + ')} Redis writes acknowledged, all on every node; ${this.#native.failures} native writes failed`;
+  }
+
+  /** The command line of each release must be able to count and delete a user's sessions. */
+  async #logOutThrough(address: string): Promise<void> {
+    const selection = ['--user', 'leaving', '--prefix', 'leaving:', '--node', address, '--timeout', '2m'];
+    for (const command of [this.#previousCommand, commandIn('.')]) {
+      await this.#admin.store(`leaving:${randomBytes(16).toString('hex')}`, {}, { user: 'leaving' });
+      for (const action of ['count', 'delete']) {
+        const { code, stdout, stderr } = await runProgram([process.execPath, command, action, ...selection]);
+        assert.deepEqual([code, stdout.trim()], [0, '1'], `${command} ${action}: ${stderr}`);
+      }
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

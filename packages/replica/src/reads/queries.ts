@@ -280,7 +280,7 @@ export class Queries {
         const isSwept = await sweeper.catchUp(nowMs);
         const { filter } = query;
         const count = await machine().count(isSwept ? filter : { ...filter, sizeBytesMin: filter.sizeBytesMin ?? 0 });
-        return filter.user === undefined ? { count } : { count, awaitsRestore: machine().restores.recordsMisses };
+        return query.withRestore ? { count, awaitsRestore: machine().restores.recordsMisses } : { count };
       }
       case 'stats': {
         await sweeper.sweep(nowMs);

@@ -5,11 +5,13 @@ import { checkFilter, filter, type ListFilter } from '../shared/list-filter.ts';
 export interface CountQuery {
   readonly type: 'count';
   readonly filter: ListFilter;
+  /** Asks for `awaitsRestore`. A node of 0.11.0 refuses that with VALIDATION. */
+  readonly withRestore?: boolean | undefined;
 }
 
 export interface CountAnswer {
   readonly count: number;
-  /** Only for a filter with a user: whether a restore is running or a salvage awaits one, which can bring further sessions back. */
+  /** Whether a restore is running or a salvage awaits one, which can bring further sessions back. */
   readonly awaitsRestore?: boolean | undefined;
 }
 
@@ -18,7 +20,7 @@ export const count = query({
   code: 67,
   access: 'read',
   keys: 'filter',
-  request: request<CountQuery>('count', { filter: nested(filter) }),
+  request: request<CountQuery>('count', { filter: nested(filter), withRestore: trailing(boolean) }),
   check: ({ filter }) => checkFilter(filter),
   answer: response<CountAnswer>({ count: integer, awaitsRestore: trailing(boolean) }),
   isLinearizable: () => true,
