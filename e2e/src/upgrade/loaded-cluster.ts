@@ -7,11 +7,12 @@ import { MACHINE_VERSION_MAX } from '../../../packages/protocol/src/machine-vers
 import { freePort } from '../../../test-kit/src/free-port.ts';
 import { until } from '../../../test-kit/src/waiting.ts';
 import { AcknowledgedWriter, missingSessions } from '../acknowledged-writer.ts';
-import { type ClusterProcess, commandIn, holdfast, NodeProcess } from '../cluster-process.ts';
+import { type ClusterProcess, command, holdfast, NodeProcess } from '../cluster-process.ts';
 import { segmentsOf } from '../log-trimming.ts';
 import { Pace } from '../pace.ts';
 import { runProgram } from '../program.ts';
 import { RedisWriter } from './redis-writer.ts';
+import { released } from './release.ts';
 import { StoreLoad } from './store-load.ts';
 
 export const TIMEOUT_MS = 120_000;
@@ -30,7 +31,6 @@ export class LoadedCluster implements AsyncDisposable {
   readonly #pace = new Pace();
   #stores: StoreLoad | undefined;
   #members = '';
-  #previousCommand = '';
 
   static async start(processes: ClusterProcess, flags: readonly string[], executable: string): Promise<LoadedCluster> {
     const redisAddresses = new Map<NodeProcess, string>();
@@ -43,7 +43,6 @@ export class LoadedCluster implements AsyncDisposable {
       await node.start([...commonFlags(redisAddresses.get(node)), ...identity, ...flags], executable);
     }
     const cluster = new LoadedCluster(processes, redisAddresses);
-    cluster.#previousCommand = executable;
     cluster.#stores = await StoreLoad.start(processes.addresses, cluster.#pace);
     await cluster.settle();
     cluster.#members = await cluster.run('members', '--json');
@@ -135,11 +134,11 @@ export class LoadedCluster implements AsyncDisposable {
   /** The command line of each release must be able to count and delete a user's sessions. */
   async #logOutThrough(address: string): Promise<void> {
     const selection = ['--user', 'leaving', '--prefix', 'leaving:', '--node', address, '--timeout', '2m'];
-    for (const command of [this.#previousCommand, commandIn('.')]) {
+    for (const executable of [released, command]) {
       await this.#admin.store(`leaving:${randomBytes(16).toString('hex')}`, {}, { user: 'leaving' });
       for (const action of ['count', 'delete']) {
-        const { code, stdout, stderr } = await runProgram([process.execPath, command, action, ...selection]);
-        assert.deepEqual([code, stdout.trim()], [0, '1'], `${command} ${action}: ${stderr}`);
+        const { code, stdout, stderr } = await runProgram([process.execPath, executable, action, ...selection]);
+        assert.deepEqual([code, stdout.trim()], [0, '1'], `${executable} ${action}: ${stderr}`);
       }
     }
   }
