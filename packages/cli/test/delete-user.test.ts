@@ -260,7 +260,7 @@ describe('delete --user', () => {
       if (request.type === 'restore-begin') assert.deepEqual(await outcomeOf('delete --user 42'), [0, '1']);
       return answer;
     }) as typeof client.execute;
-    await restoreBackup({ execute }, backup, { mode: 'merge', includeDeleted: true });
+    await restoreBackup({ execute, close: async () => {} }, backup, { mode: 'merge', includeDeleted: true });
     assert.equal(await left(), 0);
   });
 
