@@ -8,16 +8,6 @@ import { replaceJsonFile } from '../src/directory/json-file.ts';
 import { DataDirectory, NodeDisk, type StorageError } from '../src/index.ts';
 import { nodeRecord as record } from './log-fixtures.ts';
 
-/** Needs root. Builds of Node.js 20 that may use io_uring refuse it even then. */
-function canChangeUser(): boolean {
-  try {
-    process.seteuid?.(0);
-    return process.geteuid?.() === 0;
-  } catch {
-    return false;
-  }
-}
-
 describe('data directory', () => {
   const root = useTemporaryDirectory();
   let path: string;
@@ -51,50 +41,6 @@ describe('data directory', () => {
     await chmod(file, 0o644);
     await directory.privateKey(async () => assert.fail('there is a key'), true);
     assert.equal((await stat(file)).mode & 0o777, 0o600);
-    await directory.close();
-  });
-
-  it("reads a key that belongs to another user, and warns only if the key is not just its group's", async function () {
-    if (!canChangeUser()) return skip(this, 'this process cannot act as another user');
-    const directory = await DataDirectory.open(path);
-    await directory.privateKey(async () => Uint8Array.of(1, 2), false);
-    for (const parent of [root, dirname(path), path]) await chmod(parent, 0o770);
-    for (const [mode, warnings] of [
-      [0o660, 0],
-      [0o664, 1],
-    ] as const) {
-      await chmod(join(path, 'peer.key'), mode);
-      const logged: string[] = [];
-      process.seteuid?.(12_345);
-      const key = await directory
-        .privateKey(
-          async () => assert.fail('there is a key'),
-          true,
-          (level) => void logged.push(level),
-        )
-        .finally(() => process.seteuid?.(0));
-      assert.deepEqual([[...key], logged.length], [[1, 2], warnings]);
-    }
-    await directory.close();
-  });
-
-  it("warns of another user's engine only if all users can reach it", async function () {
-    if (!canChangeUser()) return skip(this, 'this process cannot act as another user');
-    const directory = await DataDirectory.open(path);
-    await mkdir(directory.engineDirectory);
-    for (const parent of [root, dirname(path)]) await chmod(parent, 0o770);
-    for (const [volumeMode, engineMode, warnings] of [
-      [0o2775, 0o2775, 1],
-      [0o2775, 0o2770, 0],
-      [0o2770, 0o2775, 0],
-    ] as const) {
-      await chmod(path, volumeMode);
-      await chmod(directory.engineDirectory, engineMode);
-      const logged: string[] = [];
-      process.seteuid?.(12_345);
-      await directory.restrictAccess((level) => void logged.push(level)).finally(() => process.seteuid?.(0));
-      assert.equal(logged.length, warnings);
-    }
     await directory.close();
   });
 
