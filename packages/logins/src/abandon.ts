@@ -28,8 +28,9 @@ function showsTaken(ending: HistoryItem | undefined): boolean {
 async function wasTaken(requester: Requester, { id, user }: RecordName): Promise<boolean> {
   const { db, key } = locate(id);
   const options = { db: db ?? 0, prefix: key, limit: 1 };
-  const [ending] = (await requester.endedSessions(user, options).catch(failAsRead)).items;
-  return showsTaken(ending);
+  const { items, completeSince } = await requester.endedSessions(user, options).catch(failAsRead);
+  // A gap in the history may hide a second ending.
+  return showsTaken(items.find(({ endedAt }) => endedAt >= (completeSince ?? Infinity)));
 }
 
 async function lastEndingOf(requester: Requester, id: string): Promise<HistoryItem | undefined> {
@@ -55,9 +56,10 @@ async function noteLeaving(requester: Requester, id: string, reason: Reason): Pr
   const ending = await lastEndingOf(requester, id);
   if (ending === undefined || !showsTaken(ending)) return;
   const labels = { user: ending.user ?? undefined, tags: ending.device === null ? [] : [DEVICE_TAG + ending.device] };
-  // Within one transaction, no check can find the record.
-  const thenDo = [storeCommand(id, encodeValue(''), labels), { type: 'delete', ids: [id] }] as const;
-  await requester.execute<'txn'>({ type: 'txn', guards: [{ type: 'absent', id }], thenDo, elseDo: [] }, reason);
+  // A policy may keep the record's own key deleted. A search for that key also finds one that continues it.
+  const noteId = `${id}:left`;
+  const thenDo = [storeCommand(noteId, encodeValue(''), labels), { type: 'delete', ids: [noteId] }] as const;
+  await requester.execute<'txn'>({ type: 'txn', guards: [], thenDo, elseDo: [] }, reason);
 }
 
 /** Returns the number of keys deleted. */

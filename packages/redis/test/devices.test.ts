@@ -201,6 +201,16 @@ describe('the commands on devices', () => {
       assert.deepEqual([await end('i8', 'impersonation-end'), await left()], [0, []]);
     });
 
+    it('spare the administrator after a late return, although a policy keeps the record deleted', async () => {
+      const client = server.node.client();
+      const policy = { db: 0, pattern: `${key('i9')}*` };
+      await client.execute({ type: 'set-policy', ...policy, stayDeletedMs: 60_000 });
+      await createAll('d1', 'i9');
+      await endDevice('i9');
+      await end('i9', 'impersonation-end');
+      assert.equal(await redis.call('SESSION.ABANDON', key('d1'), 'ann', key('i9'), 'ann'), 0);
+    });
+
     it('let a late return succeed although its ending cannot be stored', async () => {
       await createAll('i6');
       await endDevice('i6');

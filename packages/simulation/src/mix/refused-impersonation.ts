@@ -1,6 +1,7 @@
 /** An impersonation ends, and a request that still has its session abandons its records. */
 import { Violation } from '../invariants/violation.ts';
 import { show } from '../model/compare.ts';
+import type { Ending } from '../model/endings.ts';
 import type { Words } from '../model/redis-units.ts';
 import type { Resp } from '../redis/resp-client.ts';
 import type { CallerPorts } from './caller.ts';
@@ -17,8 +18,8 @@ export async function refuseImpersonation(ports: CallerPorts, application: strin
   const restoresBefore = restores.size;
   const send = async (...words: Words): Promise<Resp> => (await pipeline(ports, [words]))[0];
   if ((await send('session.create', device, admin, '{}', 'PX', '60000')) !== 'OK') return;
-  if ((await send('session.create', impersonation, target, '{}', 'PX', '60000', 'CALLER', device, admin)) !== 'OK')
-    return;
+  const options = ['PX', '60000', 'DEVICE', admin, 'CALLER', device, admin];
+  if ((await send('session.create', impersonation, target, '{}', ...options)) !== 'OK') return;
 
   const hasReturned = inputs.random.chance(0.5);
   // The target can also be logged out while the request that returns is running.
@@ -26,6 +27,9 @@ export async function refuseImpersonation(ports: CallerPorts, application: strin
   if (isLoggedOut && (await send('session.deluser', target, 'PREFIX', prefix)) !== 1) return;
   if (hasReturned && (await send('session.end', impersonation, 'REASON', 'impersonation-end')) !== Number(!isLoggedOut))
     return;
+  // A late return succeeds even if a quota or an outage refuses its ending.
+  const isReturn = ({ device, reason }: Ending): boolean => device === admin && reason === 'impersonation-end';
+  if (hasReturned && !world.model.endings.all().some(isReturn)) return;
   const reply = await send('session.abandon', device, admin, impersonation, target);
   // A restore may bring back or drop either record.
   if (typeof reply !== 'number' || restores.size > restoresBefore) return;

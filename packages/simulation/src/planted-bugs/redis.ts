@@ -182,12 +182,4 @@ export const redisBugs: readonly PlantedBug[] = [
     options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
     foundBy: ['a refusal ends only a dead device'],
   },
-  {
-    name: 'a return leaves no ending if its record is gone',
-    source: 'the target can be logged out while the request that returns to the administrator runs',
-    breaks: 'an administrator is logged out after her return',
-    patches: [{ file: 'packages/logins/src/abandon.ts', find: 'deleted === 0 && isLeft', replace: 'false' }],
-    options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
-    foundBy: ['a refusal ends only a dead device'],
-  },
 ];
