@@ -43,6 +43,7 @@ export type CaseName =
   | 'refused-impersonation'
   | 'refused-target'
   | 'refused-copy'
+  | 'overlapped-return'
   | 'abandoned-impersonation'
   | 'header-text'
   | 'round-trips'

@@ -4,7 +4,7 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { type Account, App } from './app.ts';
-import type { Browser } from './browser.ts';
+import type { Browser, Reply } from './browser.ts';
 import type { Framework, Settings, Workspace } from './framework.ts';
 import type { Servers, Urls } from './servers.ts';
 import { failing, type Watch } from './tap.ts';
@@ -150,6 +150,14 @@ export class Site implements AsyncDisposable {
   async hold(browser: Browser, route: string, meanwhile: () => Promise<unknown>): Promise<void> {
     const [first] = await this.pair();
     await this.servers.gates.hold((gate) => first.send(browser, route, { gate }), meanwhile);
+  }
+
+  /** Requests a page, and runs `meanwhile` between the first instance's load of the session and its check of the account's record. */
+  async holdCheck(browser: Browser, { id }: Account, meanwhile: () => Promise<unknown>): Promise<Reply> {
+    const [first] = await this.pair();
+    const held = this.servers.tap.delay((words) => words[0] === 'SESSION.CHECK' && userOf(words) === id, meanwhile);
+    const [reply] = await Promise.all([first.send(browser, ''), held]);
+    return reply;
   }
 
   /** Records the commands that name the account, or one of the keys. */

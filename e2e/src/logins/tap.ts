@@ -23,6 +23,11 @@ interface Watcher {
   readonly commands: Command[];
 }
 
+interface Delay {
+  readonly matches: Watcher['matches'];
+  readonly meanwhile: () => Promise<unknown>;
+}
+
 /** The first command in `input`, which is Latin-1 text, and its length. Undefined if it is incomplete. */
 function firstCommand(input: string): { readonly words: Command; readonly length: number } | undefined {
   let at = input.indexOf('\r\n') + 2;
@@ -51,6 +56,7 @@ function replaceReply(far: Socket, near: Socket, reply: string): void {
 export class Tap implements Disposable {
   readonly #watchers = new Set<Watcher>();
   readonly #closers: (() => void)[] = [];
+  readonly #delays = new Set<Delay>();
   #loss: { readonly name: string; readonly error: string } | undefined;
 
   /** Resolves to an address that leads to the proxy. */
@@ -65,6 +71,13 @@ export class Tap implements Disposable {
     const watcher = { matches, replacement, commands: [] };
     this.#watchers.add(watcher);
     return { commands: watcher.commands, [Symbol.dispose]: () => this.#watchers.delete(watcher) };
+  }
+
+  /** The next matching command, and all that follow it on its connection, wait for `meanwhile`. Resolves when that has. */
+  delay(matches: Delay['matches'], meanwhile: () => Promise<unknown>): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      this.#delays.add({ matches, meanwhile: () => meanwhile().then(resolve, reject) });
+    });
   }
 
   /** The next command with this name runs, but its sender gets the error. It must be the only one in flight on its connection. */
@@ -85,6 +98,7 @@ export class Tap implements Disposable {
     near.on('close', close);
     far.pipe(near);
     let input = '';
+    let turn: Promise<unknown> = Promise.resolve();
     near.setEncoding('latin1').on('data', (chunk: string) => {
       input += chunk;
       let output = '';
@@ -92,6 +106,8 @@ export class Tap implements Disposable {
         const { words, length } = command;
         const watchers = [...this.#watchers].filter(({ matches }) => matches(words));
         for (const { commands } of watchers) commands.push(words);
+        const delay = [...this.#delays].find(({ matches }) => matches(words));
+        if (delay !== undefined && this.#delays.delete(delay)) turn = turn.then(delay.meanwhile);
         if (this.#loss !== undefined && this.#loss.name === words[0]) {
           replaceReply(far, near, `-${this.#loss.error}\r\n`);
           this.#loss = undefined;
@@ -100,7 +116,7 @@ export class Tap implements Disposable {
         output += name === undefined ? input.slice(0, length) : `*1\r\n$${name.length}\r\n${name}\r\n`;
         input = input.slice(length);
       }
-      far.write(output, 'latin1');
+      turn = turn.then(() => far.write(output, 'latin1'));
     });
   }
 }

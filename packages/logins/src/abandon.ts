@@ -1,4 +1,5 @@
 /** Ends what remains of a refused impersonation, unless its browser has moved on. */
+import { Threshold } from '@holdfast/base';
 import type { Requester } from '@holdfast/frontend';
 import {
   DEVICE_TAG,
@@ -19,18 +20,38 @@ const reasonsOfBrowser: readonly (string | null)[] = ['impersonation-end', 'repl
 /** How long an application's request may have run. It bounds the search in the history of all users. */
 const REQUEST_MS_MAX = 900_000;
 
+/** For so long after a return, a request with the former session is taken to have overlapped it. */
+const overlapMs = new Threshold('redis.returnOverlapMs', 5_000, [1, 20]);
+
 /** Whether this last ending shows that a record was taken from its browser. A renamed record has no ending. */
 function showsTaken(ending: HistoryItem | undefined): boolean {
   if (ending === undefined || ending.cause === 'restore') return false;
   return ending.cause !== 'deleted' || !reasonsOfBrowser.includes(ending.reason);
 }
 
-async function wasTaken(requester: Requester, { id, user }: RecordName): Promise<boolean> {
+async function endingOf(requester: Requester, { id, user }: RecordName): Promise<HistoryItem | undefined> {
   const { db, key } = locate(id);
   const options = { db: db ?? 0, prefix: key, limit: 1 };
   const { items, completeSince } = await requester.endedSessions(user, options).catch(failAsRead);
   // A gap in the history may hide a second ending.
-  return showsTaken(items.find(({ endedAt }) => endedAt >= (completeSince ?? Infinity)));
+  return items.find(({ endedAt }) => endedAt >= (completeSince ?? Infinity));
+}
+
+/**
+ * A refusal empties the session and its cookie, which may be the administrator's again. An error changes neither.
+ * @param earlier the records before the one with this ending
+ * @throws {LoginFailure} if the browser has just returned to one of them
+ */
+async function failIfOverlapping(
+  requester: Requester,
+  ending: HistoryItem,
+  earlier: readonly RecordName[],
+): Promise<void> {
+  if (ending.reason !== 'impersonation-end' || earlier.length === 0) return;
+  const { logTimeMs } = await requester.execute<'time'>({ type: 'time' }).catch(failAsRead);
+  if (overlapMs.isReachedBy(logTimeMs - ending.endedAt)) return;
+  const found = await Promise.all(earlier.map((record) => isRecorded(requester, record)));
+  if (!found.includes(false)) throw new LoginFailure('just-returned');
 }
 
 async function lastEndingOf(requester: Requester, id: string): Promise<HistoryItem | undefined> {
@@ -79,9 +100,15 @@ export async function endRecord(requester: Requester, id: string, reason: Reason
  */
 export async function abandonRecords(requester: Requester, chain: readonly RecordName[]): Promise<number> {
   const lost: string[] = [];
-  for (const record of chain.toReversed()) {
-    if (await isRecorded(requester, record)) lost.push(record.id);
-    else if (!(await wasTaken(requester, record))) break;
+  for (const [at, record] of [...chain.entries()].reverse()) {
+    if (await isRecorded(requester, record)) {
+      lost.push(record.id);
+      continue;
+    }
+    const ending = await endingOf(requester, record);
+    if (showsTaken(ending)) continue;
+    if (ending !== undefined) await failIfOverlapping(requester, ending, chain.slice(0, at));
+    break;
   }
   // The administrator's goes first, because a repeated command would take the others' endings for a return.
   let deleted = 0;

@@ -4,6 +4,7 @@ import { isRequestError } from '@holdfast/protocol';
 /**
  * - `read`: a read has failed, with `cause`, so nothing was written.
  * - `no-login`: a record of the caller is gone.
+ * - `just-returned`: the request has its session from before a return that has just happened.
  * - `key-exists`, `new-key-exists`: the key for a new or a renamed record is taken.
  * - `transition-closed`: the application's marker exists, so it gets no further transition record.
  * - `limit-unapplied`: the record exists, but applying its limit has failed, with `cause`.
@@ -13,6 +14,7 @@ import { isRequestError } from '@holdfast/protocol';
 type Kind =
   | 'read'
   | 'no-login'
+  | 'just-returned'
   | 'key-exists'
   | 'new-key-exists'
   | 'transition-closed'

@@ -84,7 +84,7 @@ describe('the SESSION commands', () => {
     const abandon = () => desk.call('SESSION.ABANDON', 'desk:d', 'admin', 'desk:i', 'ann');
     for (const words of [created('desk:d', 'admin'), created('desk:i', 'ann')]) await desk.call(...words);
     await desk.call('SESSION.END', 'desk:i', 'REASON', 'impersonation-end');
-    assert.equal(await abandon(), 0);
+    await assert.rejects(abandon(), /has just returned/);
     await desk.call(...created('desk:i', 'ann'));
     await desk.call('SESSION.DELUSER', 'ann');
     assert.equal(await abandon(), 1);

@@ -154,6 +154,7 @@ describe('the commands on devices', () => {
   describe('for a refused impersonation', () => {
     const abandon = () => redis.call('SESSION.ABANDON', ...['d1', 'i1', 'i2'].flatMap((name) => [key(name), 'ann']));
     const end = (name: string, reason: string) => redis.call('SESSION.END', key(name), 'REASON', reason);
+    const later = <T>(action: () => Promise<T>) => withThresholds({ 'redis.returnOverlapMs': 0 }, action);
     const cases: Record<string, [event: () => Promise<unknown>, remaining: string[]]> = {
       'its last record was ended as a device': [() => endDevice('i2'), []],
       'an operator has deleted its last record': [() => redis.del(key('i2')), []],
@@ -184,10 +185,19 @@ describe('the commands on devices', () => {
       it(`leave ${remaining.join(', ') || 'nothing'} if ${name}`, async () => {
         await createAll('d1', 'i1', 'i2');
         await event();
-        await abandon();
-        assert.deepEqual([await abandon(), await left()], [0, remaining]);
+        await later(abandon);
+        assert.deepEqual([await later(abandon), await left()], [0, remaining]);
       });
     }
+
+    it("fail a request that overlaps the return, but only while the administrator's login lasts", async () => {
+      await createAll('d1', 'i1', 'i2');
+      await end('i2', 'impersonation-end');
+      await assert.rejects(abandon(), /has just returned/);
+      assert.deepEqual(await left(), ['d1', 'i1']);
+      await endDevice('d1');
+      assert.equal(await abandon(), 0);
+    });
 
     it('keep one more ending for a return that comes too late, however often it is sent', async () => {
       const endings = async () => (await server.node.client().endedSessions('ann', { prefix: key('i7') })).items;
@@ -208,7 +218,7 @@ describe('the commands on devices', () => {
       await createAll('d1', 'i9');
       await endDevice('i9');
       await end('i9', 'impersonation-end');
-      assert.equal(await redis.call('SESSION.ABANDON', key('d1'), 'ann', key('i9'), 'ann'), 0);
+      assert.equal(await later(() => redis.call('SESSION.ABANDON', key('d1'), 'ann', key('i9'), 'ann')), 0);
     });
 
     it('let a late return succeed although its ending cannot be stored', async () => {

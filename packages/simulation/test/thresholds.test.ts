@@ -99,6 +99,7 @@ const RARE: Readonly<Record<string, ProfileOptions>> = {
   'redis.loginAddressIntervalMs': { workload: 'policies', nodes: 1 },
   'redis.loginBackgroundJobsMax': { workload: 'policies', nodes: 1 },
   'redis.endingPageItems': { workload: 'policies', nodes: 1 },
+  'redis.returnOverlapMs': { workload: 'policies', nodes: 1 },
   'redis.endingPasses': { workload: 'policies', nodes: 1 },
   'redis.loginEvictionAttempts': { workload: 'policies', nodes: 1 },
   'redis.loginNonDevicesMax': { workload: 'policies', nodes: 1 },

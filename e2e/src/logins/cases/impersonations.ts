@@ -51,7 +51,7 @@ export async function refusalLeavesNoDeadDevice(site: Site): Promise<void> {
   assert.equal(count, user === null ? 0 : 1, "a remembered administrator's record and login differ");
 }
 
-/** The copy stands for a request that overlaps the change, or for an old cookie that holds the session. */
+/** The copy stands for an old cookie that holds the session. */
 export async function outdatedCopyEndsNothing(site: Site): Promise<void> {
   const [first, second] = await site.pair();
   const [admin, ann] = [await first.register('admin'), await first.register()];
@@ -61,9 +61,26 @@ export async function outdatedCopyEndsNothing(site: Site): Promise<void> {
     await first.call(desk, 'confirm');
     const copy = desk.copy();
     await first.call(desk, route);
+    await until(
+      'the copy no longer counts as overlapping',
+      async () => (await second.send(copy.copy(), '')).status < 500,
+      30_000,
+    );
     assert.notEqual(await second.user(copy), ann.name, `a copy of the impersonation outlived /${route}`);
     await site.assertIn(desk, user, `a copy from before /${route} logged the browser out`);
   }
+}
+
+/** The overlapping request, such as a poll, fails. Its response reaches the browser after that of the return. */
+export async function overlappedReturn(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const [admin, ann] = [await first.register('admin'), await first.register()];
+  const desk = await first.addDevice(admin);
+  await first.call(desk, `impersonate/${ann.name}`);
+  const { status } = await site.holdCheck(desk, ann, () => second.call(desk, 'return'));
+  assert.ok(status >= 500, `a request that overlapped the return got the status ${status}`);
+  await site.assertIn(desk, admin, 'a request that overlapped the return logged the administrator out');
+  assert.deepEqual([(await site.keys(admin)).length, await site.keys(ann)], [1, []]);
 }
 
 /** The cart stands for the administrator's ID, which a hand-written way back would log in again without any record. */

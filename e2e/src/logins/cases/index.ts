@@ -62,6 +62,7 @@ const cases: Readonly<Record<CaseName, Case>> = {
   'refused-impersonation': { run: impersonations.refusalEndsLaterRecords, isSlow: true },
   'refused-target': { run: impersonations.refusalLeavesNoDeadDevice },
   'refused-copy': { run: impersonations.outdatedCopyEndsNothing },
+  'overlapped-return': { run: impersonations.overlappedReturn, needs: 'tap' },
   'abandoned-impersonation': { run: impersonations.abandonedSessionIsEmptied },
   'header-text': { run: differences.headersAreUtf8, isSlow: true },
   'two-applications': { run: devices.twoApplications },

@@ -273,9 +273,12 @@ function withTomcatSessions(): Framework {
       const relay = `net.createServer((near) => stream.pipeline(near, net.connect(${earlier[0]}, '127.0.0.1'), near, () => {}))`;
       return [process.execPath, '--eval', `${relay}.listen(${settings.PORT}, '127.0.0.1')`];
     },
-    notApplicable: Object.fromEntries(
-      ['transition', 'stand-in', 'rule-15', 'page-details', 'previous-release'].map((name) => [name, UNSHARED]),
-    ),
+    notApplicable: {
+      ...Object.fromEntries(
+        ['transition', 'stand-in', 'rule-15', 'page-details', 'previous-release'].map((name) => [name, UNSHARED]),
+      ),
+      'overlapped-return': "the return would wait on the held check's connection",
+    },
   };
 }
 

@@ -69,10 +69,6 @@ export class Guard {
     if (state !== undefined) await this.records.extend(state.chain, state.ttlMs);
   }
 
-  chainOf(data: Data): readonly Login[] {
-    return this.#stored(data)?.chain ?? [];
-  }
-
   #stored(data: Data): State | undefined {
     return data[this.field] as State | undefined;
   }

@@ -75,11 +75,6 @@ function wrapMethods(store: SessionStore, guards: readonly Guard[]): void {
       if (await guard.admits(id, data, isUse ? kind : 'look')) continue;
       // Another reader may have the session of an application without the package, or of a login that is not recorded yet.
       if (!isUse) return null;
-      const chain = guard.chainOf(data);
-      // Another request may just have returned from this impersonation, under the same session ID or a new one.
-      const latest = chain.length > 1 ? await read(id) : data;
-      if (!latest) return null;
-      if (guard.chainOf(latest).length < chain.length) return load(id, isUse);
       await Promise.all(guards.map((other) => other !== guard && other.endLogins(id, data)));
       await remove(id);
       return null;

@@ -246,23 +246,17 @@ export class SessionLogins implements RequestLogins, RunningRequest {
 
   /** A repeated login, or the return from an impersonation, keeps its record. */
   async #repeatLogin(position: number, isAuthenticated: boolean): Promise<void> {
-    const left = this.#leaveFrom(position + 1);
+    await this.#logOutFrom(position + 1, 'impersonation-end');
     const state = await this.#extended();
-    // The session is saved first, so that a request which finds these records gone also finds the return.
     await this.#store(isAuthenticated ? { ...state, authenticatedMs: Date.now() } : state, false);
-    await Promise.all(left.map((login) => this.#records.logOut(login, 'impersonation-end')));
   }
 
+  /** Ends the logins from this position of the chain on. The last authentication was for one of them. */
   async #logOutFrom(position: number, reason: string): Promise<void> {
-    await Promise.all(this.#leaveFrom(position).map((login) => this.#records.logOut(login, reason)));
-  }
-
-  /** Removes and returns the logins from this position of the chain on. The last authentication was for one of them. */
-  #leaveFrom(position: number): readonly Login[] {
     const { chain, ttlMs } = this.#state;
-    if (position < chain.length)
-      this.#state = position === 0 ? anonymous : { chain: chain.slice(0, position), ttlMs, authenticatedMs: 0 };
-    return chain.slice(position);
+    if (position >= chain.length) return;
+    this.#state = position === 0 ? anonymous : { chain: chain.slice(0, position), ttlMs, authenticatedMs: 0 };
+    await Promise.all(chain.slice(position).map((login) => this.#records.logOut(login, reason)));
   }
 
   /** Makes the records last as long as the session. */

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Request, RequestHandler } from 'express';
 import session from 'express-session';
+import { standIn } from '../src/core/stand-in.ts';
 import { expressLogins, type LoginsOptions } from '../src/index.ts';
 import { fields, memory, sessions, useApplications } from './application.ts';
 
@@ -27,6 +28,19 @@ describe('expressLogins', () => {
       ],
     ];
     for (const [options, message] of wrong) assert.throws(() => expressLogins(options as LoginsOptions), message);
+  });
+
+  it('spares an administrator whose target was logged out during her return, in the stand-in', async () => {
+    const [send, device, impersonation] = [
+      standIn(true),
+      `shop:login:d${'0'.repeat(31)}`,
+      `shop:login:i${'0'.repeat(31)}`,
+    ];
+    await send('SESSION.CREATE', impersonation, 'ann', '{}');
+    await send('SESSION.DELUSER', 'ann', 'PREFIX', 'shop:login:');
+    await send('SESSION.END', impersonation, 'REASON', 'impersonation-end');
+    await send('SESSION.ABANDON', device, 'admin', impersonation, 'ann');
+    assert.equal(await send('SESSION.CHECK', device, 'admin'), 1);
   });
 
   it('keeps a limit, and ends devices, in the stand-in', async () => {

@@ -8,6 +8,7 @@ import type { CallerPorts } from './caller.ts';
 import { pipeline } from './racing-endings.ts';
 
 const INVARIANT = 'a refusal ends only a dead device';
+const PAUSE_MS_MAX = 40;
 
 /** @param application the prefix of the keys, which no other caller may use */
 export async function refuseImpersonation(ports: CallerPorts, application: string): Promise<void> {
@@ -30,7 +31,10 @@ export async function refuseImpersonation(ports: CallerPorts, application: strin
   // A late return succeeds even if a quota or an outage refuses its ending.
   const isReturn = ({ device, reason }: Ending): boolean => device === admin && reason === 'impersonation-end';
   if (hasReturned && !world.model.endings.all().some(isReturn)) return;
+  await world.scheduler.sleep(inputs.random.between(0, PAUSE_MS_MAX));
   const reply = await send('session.abandon', device, admin, impersonation, target);
+  if (!hasReturned && reply instanceof Error && reply.message.includes('just returned'))
+    throw new Violation(INVARIANT, `${application} was not refused after a logout`);
   // A restore may bring back or drop either record.
   if (typeof reply !== 'number' || restores.size > restoresBefore) return;
   // After the target's logout, 0 is correct too, because a short history may have dropped that ending.

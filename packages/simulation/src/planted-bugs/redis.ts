@@ -177,7 +177,7 @@ export const redisBugs: readonly PlantedBug[] = [
     source: "a request can have a copy of the session from before the administrator's return",
     breaks: 'an administrator is logged out after her return',
     patches: [
-      { file: 'packages/logins/src/abandon.ts', find: '!(await wasTaken(requester, record))', replace: 'false' },
+      { file: 'packages/logins/src/abandon.ts', find: 'if (showsTaken(ending)) continue;', replace: 'continue;' },
     ],
     options: { workload: 'policies', nodes: 3, faults: [], thresholds: [] },
     foundBy: ['a refusal ends only a dead device'],

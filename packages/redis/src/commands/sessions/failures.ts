@@ -23,6 +23,10 @@ export function fail(error: unknown): never {
       return failAsRead(cause);
     case 'no-login':
       throw new ReplyError("NOLOGIN the caller's login has ended: treat its request as logged out");
+    case 'just-returned':
+      throw new ReplyError(
+        'ERR the browser has just returned from this impersonation, and nothing was deleted: repeat its request',
+      );
     case 'key-exists':
       throw new ReplyError('ERR the key exists without this user, and nothing was written: use a new key');
     case 'new-key-exists':

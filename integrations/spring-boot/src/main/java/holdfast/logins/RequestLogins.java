@@ -11,7 +11,6 @@ import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.web.authentication.rememberme.RememberMeAuthenticationException;
 import org.springframework.security.web.context.RequestAttributeSecurityContextRepository;
-import org.springframework.web.util.WebUtils;
 
 /**
  * Follows one request. Its steps are in the order in which a request meets them:
@@ -57,8 +56,7 @@ final class RequestLogins {
   /** Checks the records of the session, or else of the "remember me" cookies. */
   void admit() {
     failingClosed(() -> {
-      var loaded = session.load(users);
-      if (!chain.admit(loaded, cookies::present) && !admitsAfterReturn(loaded.chain())) session.invalidate();
+      if (!chain.admit(session.load(users), cookies::present)) session.invalidate();
       if (session.state().current() == null) cookies.admit(chain::admits);
     });
   }
@@ -67,10 +65,7 @@ final class RequestLogins {
   void save(HttpSession target, Object context, Authentication authentication) {
     failingClosed(() -> {
       long ttlS = LoginSession.ttlOf(target);
-      // A return ends a record before it changes the session, and no other request may load the session in between.
-      synchronized (session.state().chain().size() > 1 ? WebUtils.getSessionMutex(target) : this) {
-        session.store(target, asCaller(() -> stateFor(authentication, ttlS)), context);
-      }
+      session.store(target, asCaller(() -> stateFor(authentication, ttlS)), context);
       filterLogin = filterLogin.saved();
       chain.outlast(ttlS);
       issueCompanion();
@@ -192,14 +187,6 @@ final class RequestLogins {
 
   boolean hasUnsavedLogin() {
     return filterLogin.unsavedUser() != null;
-  }
-
-  /** Requests share a container's session object, in which another may just have returned to the administrator. */
-  private boolean admitsAfterReturn(List<Login> refused) {
-    if (refused.size() < 2) return false;
-    var latest = session.load(users);
-    int at = latest.current() == null ? -1 : refused.indexOf(latest.current());
-    return at >= 0 && at < refused.size() - 1 && chain.admit(latest, cookies::present);
   }
 
   /** Spring deletes a cookie that it rejects, and any cookie after a wrong password. */

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.MockHttpServletResponse;
@@ -157,52 +155,14 @@ class ImpersonationsTest {
   }
 
   @Test
-  void keepsTheSessionIfTheReturnOvertakesACheck() {
-    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
-    afterNext("SESSION.CHECK", () -> desk.become(user("ann", 1)));
-    assertThat(List.of(desk.user(), desk.user())).containsOnly("ann");
-    assertThat(bean.devicesOf("bob")).isEmpty();
-  }
-
-  @Test
-  void keepsTheSessionIfTheTargetIsLoggedOutDuringTheReturn() {
-    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
-    var returning = desk.request();
-    afterNext("SESSION.CHECK", () -> {
-      bean.endAll("bob");
-      desk.become(returning, user("ann", 1));
-    });
-    assertThat(List.of(desk.user(), desk.user())).containsOnly("ann");
-  }
-
-  @Test
-  void keepsTheSessionIfARequestBeginsDuringTheReturn() throws Exception {
-    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
-    var overlapping = new FutureTask<>(desk::user);
-    afterNext("SESSION.END", () -> {
-      var thread = new Thread(overlapping);
-      thread.start();
-      while (thread.isAlive() && thread.getState() != Thread.State.BLOCKED) Thread.yield();
-    });
-    desk.become(user("ann", 1));
-    assertThat(List.of(overlapping.get(10, TimeUnit.SECONDS), desk.user())).containsOnly("ann");
-  }
-
-  @Test
-  void refusesAnOvertakenCheckIfTheAdministratorWasLoggedOutToo() {
-    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
-    afterNext("SESSION.CHECK", () -> {
-      desk.become(user("ann", 1));
-      bean.endAll("ann");
-    });
-    assertThat(desk.user()).isEqualTo("nobody");
-    assertThat(desk.session.isInvalid()).isTrue();
-  }
-
-  @Test
-  void givesAnOvertakenCheckNoNewSecret() {
-    var desk = new Browser(user("ann", 1)).become(user("bob", 2));
-    afterNext("SESSION.CHECK", () -> changePassword(desk.request()));
-    assertThat(desk.user()).isEqualTo("nobody");
+  void standInSparesAnAdministratorWhoseTargetWasLoggedOutDuringHerReturn() {
+    var device = "shop:login:d" + "0".repeat(31);
+    var impersonation = "shop:login:i" + "0".repeat(31);
+    standIn.send("SESSION.CHECK", device, "ann");
+    standIn.send("SESSION.CHECK", impersonation, "bob");
+    standIn.send("SESSION.DELUSER", "bob", "PREFIX", "shop:login:");
+    standIn.send("SESSION.END", impersonation, "REASON", "impersonation-end");
+    standIn.send("SESSION.ABANDON", device, "ann", impersonation, "bob");
+    assertThat(standIn.send("SESSION.CHECK", device, "ann")).isEqualTo(1L);
   }
 }
