@@ -317,7 +317,11 @@ def _end_cleared_login(response: Response) -> Response:
 
 def _before_saving(response: Response) -> Response:
     state = request_state()
-    if state.login and has_user():
+    if state.failure and not session.modified:
+        # Another request may have replaced this session. Flask would save it again, unless it is empty and unmodified.
+        session.clear()
+        session.modified = False
+    elif state.login and has_user():
         follow_session(state.login, state.has_kept_expiry)
     elif state.is_refused:
         # Flask-Login writes this into a session that is not empty, which would give a refusal a new cookie.
