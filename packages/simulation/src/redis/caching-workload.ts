@@ -26,6 +26,8 @@ const AUDIT_INTERVAL_MS = 200;
  */
 const LAG_MS = 2_750;
 const HOLD_MS = 250;
+/** How long invalidations may queue. Only a lowered limit for each turn of the event loop makes these few clients cause a queue. */
+const BACKLOG_MS = 2_000;
 
 const idOf = (key: string): string => `\u0010${CACHED_DATABASE}:${key}`;
 
@@ -55,7 +57,8 @@ export class CachingWorkload implements Scenario {
     // Double the bound with clock drift, because a drifting clock may run at half speed.
     const slowdown = faults.has('clock-drift') ? 2 : 1;
     const busyMs = 2 * (stallMsMax + turnMsMax + yieldMsMax);
-    this.#boundMs = slowdown * ((thresholds['redis.changeLagMs'] ?? LAG_MS) + HOLD_MS) + busyMs;
+    const backlogMs = thresholds['redis.entryInvalidations'] === undefined ? 0 : BACKLOG_MS;
+    this.#boundMs = slowdown * ((thresholds['redis.changeLagMs'] ?? LAG_MS) + HOLD_MS + backlogMs) + busyMs;
   }
 
   async run(): Promise<void> {
