@@ -126,7 +126,7 @@ export function settingsOf(options: ClientOptions): Settings {
 
 /** @throws {RequestError} VALIDATION */
 export function checkOptions(options: RequestOptions): void {
-  if (typeof options !== 'object' || Array.isArray(options) || options instanceof Date)
+  if (typeof options !== 'object' || options === null || Symbol.iterator in options || options instanceof Date)
     throw invalid('a value was given in place of the options', 'pass an object, such as { ttlMs: 60000 }');
   const { timeoutMs, signal, reason } = options;
   if (reason !== undefined) checkReason(reason);

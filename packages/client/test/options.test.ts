@@ -14,6 +14,8 @@ describe('client options', () => {
       () => client.delete('a', ['b'] as never),
       () => client.store('a', 1, new Date() as never),
       () => client.deleteByUser('ann', 'kept' as never),
+      () => client.deleteByUser('ann', new Set(['kept']) as never),
+      () => client.deleteByUser('ann', null as never),
       () => client.deleteMatching({ user: 'ann' }, 5 as never),
     ];
     for (const call of calls) await assert.rejects(call(), { code: 'VALIDATION', message: /in place of the options/ });
