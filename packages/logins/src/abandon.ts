@@ -39,19 +39,14 @@ async function endingOf(requester: Requester, { id, user }: RecordName): Promise
 
 /**
  * A refusal empties the session and its cookie, which may be the administrator's again. An error changes neither.
- * @param earlier the records before the one with this ending
- * @throws {LoginFailure} if the browser has just returned to one of them
+ * @param first the administrator's record. The return may have ended any of the others.
+ * @throws {LoginFailure} if the browser has just returned
  */
-async function failIfOverlapping(
-  requester: Requester,
-  ending: HistoryItem,
-  earlier: readonly RecordName[],
-): Promise<void> {
-  if (ending.reason !== 'impersonation-end' || earlier.length === 0) return;
+async function failIfOverlapping(requester: Requester, ending: HistoryItem, first: RecordName): Promise<void> {
+  if (ending.reason !== 'impersonation-end') return;
   const { logTimeMs } = await requester.execute<'time'>({ type: 'time' }).catch(failAsRead);
   if (overlapMs.isReachedBy(logTimeMs - ending.endedAt)) return;
-  const found = await Promise.all(earlier.map((record) => isRecorded(requester, record)));
-  if (!found.includes(false)) throw new LoginFailure('just-returned');
+  if (await isRecorded(requester, first)) throw new LoginFailure('just-returned');
 }
 
 async function lastEndingOf(requester: Requester, id: string): Promise<HistoryItem | undefined> {
@@ -100,14 +95,14 @@ export async function endRecord(requester: Requester, id: string, reason: Reason
  */
 export async function abandonRecords(requester: Requester, chain: readonly RecordName[]): Promise<number> {
   const lost: string[] = [];
-  for (const [at, record] of [...chain.entries()].reverse()) {
+  for (const record of chain.toReversed()) {
     if (await isRecorded(requester, record)) {
       lost.push(record.id);
       continue;
     }
     const ending = await endingOf(requester, record);
     if (showsTaken(ending)) continue;
-    if (ending !== undefined) await failIfOverlapping(requester, ending, chain.slice(0, at));
+    if (ending !== undefined) await failIfOverlapping(requester, ending, chain[0] ?? record);
     break;
   }
   // The administrator's goes first, because a repeated command would take the others' endings for a return.

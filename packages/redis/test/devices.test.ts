@@ -195,6 +195,8 @@ describe('the commands on devices', () => {
       await end('i2', 'impersonation-end');
       await assert.rejects(abandon(), /has just returned/);
       assert.deepEqual(await left(), ['d1', 'i1']);
+      await end('i1', 'impersonation-end');
+      await assert.rejects(abandon(), /has just returned/);
       await endDevice('d1');
       assert.equal(await abandon(), 0);
     });
