@@ -210,6 +210,14 @@ class FlaskTest(TestCase):
         self.assertIsNotNone(client.get_cookie(OWN_COOKIE))
         self.assertEqual(self.visit(client), "ann")
 
+    def test_a_failed_check_does_not_save_the_session_again(self):
+        self.app.register_error_handler(ServerError, lambda _: flash("Try again.") or ("failed", 500))
+        client = self.logged_in("ann")
+        with patch.object(MemoryRecords, "check", side_effect=ServerError):
+            response = client.get("/")
+        self.assertEqual((response.status_code, response.headers.getlist("Set-Cookie")), (500, []))
+        self.assertEqual(self.visit(client), "ann")
+
     def test_loading_the_user_checks_without_a_dispatched_request(self):
         cookie = self.logged_in("ann").get_cookie("session").value
         for expected in ("ann", None):

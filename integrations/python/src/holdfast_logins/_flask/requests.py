@@ -96,8 +96,10 @@ def _check(login: Login, has_session: bool) -> bool:
     state = request_state()
     if login != state.login:
         state.login, state.has_kept_expiry = None, has_session and not is_renewed_by_every_request()
+        state.is_checking = True
         with _anonymously():
             is_admitted = get_logins().admit(login, keeps_expiry=state.has_kept_expiry, address=request.remote_addr)
+        state.is_checking = False
         if not is_admitted:
             refuse()
             return False
@@ -317,8 +319,9 @@ def _end_cleared_login(response: Response) -> Response:
 
 def _before_saving(response: Response) -> Response:
     state = request_state()
-    if state.failure and not session.modified:
-        # Another request may have replaced this session. Flask would save it again, unless it is empty and unmodified.
+    if state.is_checking:
+        # The check has failed, and another request may have replaced this session. Flask saves it again, unless it
+        # is empty and unmodified.
         session.clear()
         session.modified = False
     elif state.login and has_user():

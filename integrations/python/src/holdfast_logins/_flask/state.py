@@ -25,6 +25,7 @@ class RequestState:
     login: Login | None = None
     is_dispatched: bool = False
     is_noted: bool = False
+    is_checking: bool = False
     is_checked: bool = False
     is_refused: bool = False
     is_marked_as_machine: bool = False
