@@ -158,9 +158,12 @@ export class SnapshotReceiver {
     return SessionMachine.stage(engine, chunks, machineOptions).finally(() => void engine.failed.then(onFatal));
   }
 
-  /** Passes the snapshot to Raft inside the latest `MsgSnap`, because Raft ignores messages of an older term. */
+  /**
+   * Passes the snapshot to Raft inside the latest `MsgSnap`, because Raft ignores messages of an older term. A snapshot from
+   * a later term waits for that term's leader, or this node would acknowledge entries that the announcer does not have.
+   */
   #step(held: SnapshotMeta): void {
-    if (this.#announced === undefined) return;
+    if (this.#announced === undefined || held.term > this.#announced.term) return;
     this.#stepped = held.index;
     this.#ports.step({ ...this.#announced, snapshot: held });
   }
