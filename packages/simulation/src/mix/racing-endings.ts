@@ -16,6 +16,8 @@ const INVARIANT = 'an ended login does nothing';
 const PAUSE_MS_MAX = 10;
 /** The share of races whose user has more keys than the index lists. Each of those takes a thousand writes. */
 const CROWDED_SHARE = 0.1;
+const CROWD_TTL_MS = 10_000;
+const CROWD_BATCH = 100;
 
 /** Sends the commands on a connection of their own. */
 export async function pipeline(ports: CallerPorts, commands: readonly Words[]): Promise<Resp[]> {
@@ -45,10 +47,11 @@ export async function raceEndings(ports: CallerPorts, application: string): Prom
     // The index keeps other keys, which no ending deletes, or tokens, which the first step deletes.
     const crowd = random.pick([`${application}other:`, `${application}other:`, `${prefix}k`]);
     const keys = Array.from({ length: limits.sessionsPerUserMax }, (_, at) => crowd + `f${at}`.padStart(31, 'f'));
-    await pipeline(
-      ports,
-      keys.map((key) => ['session.create', key, user, '{}', 'PX', '10000']),
-    );
+    const commands = keys.map((key) => ['session.create', key, user, '{}', 'PX', `${CROWD_TTL_MS}`]);
+    // On a slow disk, the first keys expire before the last are written, and the writes would outlast the run.
+    const untilMs = world.scheduler.nowMs + CROWD_TTL_MS;
+    while (commands.length > 0 && world.scheduler.nowMs < untilMs)
+      await pipeline(ports, commands.splice(0, CROWD_BATCH));
   }
   const created = await Promise.all([owner, thief, third].map((key) => create(key)));
   if (created.some((reply) => reply !== 'OK')) return;
