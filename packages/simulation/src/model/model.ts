@@ -15,7 +15,7 @@ import {
   scopeOfCommand,
   sinceVersion,
 } from '@holdfast/protocol';
-import { decodeInput, decodeOutput, executableOf } from '@holdfast/redis/simulated';
+import { decodeOutput } from '@holdfast/redis/simulated';
 import type { ApplyObserver, Reply, SessionMachine } from '@holdfast/sessions';
 import { Violation } from '../invariants/violation.ts';
 import { isRefusal, type Resp } from '../redis/resp-client.ts';
@@ -23,13 +23,14 @@ import { Actors } from './actors.ts';
 import { matches, show } from './compare.ts';
 import { CROWDED_USER_PREFIX, type Deletion, idsNamedBy, isLogin, possiblyByUser } from './deletions.ts';
 import { causeInEffects, causeOfRevocation, Endings } from './endings.ts';
-import { History, isWithin, type Position } from './history.ts';
+import { History, type Position } from './history.ts';
 import { Account, nameOfCommand, nameOfUnit, requestIdOf } from './ledger.ts';
 import { checkLoginEvictions, checkLoginTags } from './login-evictions.ts';
 import { describeKey, keyOfSession, PlainKeyspace } from './plain-keyspace.ts';
 import { staysDeleted } from './policies.ts';
 import { PolicyHistory } from './policy-history.ts';
-import { isSameReply, respOf, scripts, service, type Unit, UnitRun, withScriptText } from './redis-units.ts';
+import { isSameReply, respOf, type Unit, UnitRun } from './redis-units.ts';
+import { checkRights, unitsIn } from './requested-units.ts';
 import { type Restore, RestoreOracle, type RevisionOf } from './restore-oracle.ts';
 import { type Expected, Write } from './session-writes.ts';
 
@@ -364,7 +365,8 @@ export class Model {
     write.dropped.push(...dropped);
     const named = operations.flatMap((effect) => idsNamedBy(effect.type === 'collection' ? effect.store : effect));
     const position = this.#commit(write, step, named);
-    const units = this.#unitsOf(step.identity);
+    const input = step.identity && this.#inputs.get(requestIdOf(step.identity));
+    const units = input && unitsIn(input, this.tokens);
     if (units === undefined) return;
     const senders = units.flatMap((unit) => (unit === undefined ? [] : { by: unit.principal.name, reason: null }));
     if (write.events.some(({ type }) => type === 'delete')) this.actors.checkEnding(step.identity, senders, command);
@@ -418,34 +420,6 @@ export class Model {
     this.#accounts.get(nameOfUnit(unit))?.apply({ order, hasWritten, reply, writtenBefore });
   }
 
-  /** The Redis commands and transactions of a request. Those that the model cannot run are undefined. */
-  #unitsOf(identity: RequestIdentity | undefined): (Unit | undefined)[] | undefined {
-    const input = identity && this.#inputs.get(requestIdOf(identity));
-    if (input === undefined) return undefined;
-    return decodeInput(input, service, executableOf).map(({ calls, watched, version }) => {
-      const commands = calls.map(({ command, args }) =>
-        withScriptText([command.name, ...args.slice(1).map((arg) => arg.toString('latin1'))]),
-      );
-      const [first] = calls;
-      const isForeign = commands.some(
-        ([name = '', text = '']) => (name.startsWith('eval') && !scripts.includes(text)) || name === 'publish',
-      );
-      if (first === undefined || version !== 2 || isForeign) return undefined;
-      const { requester, database } = first;
-      // The model cannot run a batch that spans databases. A node sends such batches to poll keys for its blocked
-      // clients.
-      if (calls.some((call) => call.database !== database)) return undefined;
-      const principal = this.tokens.get(requester.principal.name) ?? requester.principal;
-      return {
-        principal,
-        database,
-        commands,
-        isTransaction: watched !== undefined,
-        watched: watched?.map(({ id }) => id),
-      };
-    });
-  }
-
   #commit(
     { changes, events, deletions, dropped, ended }: Write,
     { revision, identity, version }: Step,
@@ -462,16 +436,6 @@ export class Model {
     }
     return this.#history.position;
   }
-}
-
-/**
- * Checks the token's role and scope. The model runs the product's own command code, so comparing replies would miss a
- * bug in its access checks. @throws {Violation}
- */
-export function checkRights({ keys, written }: PlainKeyspace, { principal, commands }: Unit): void {
-  const foreign = principal.scope && [...keys.keys()].find((id) => !isWithin(principal.scope, id));
-  const id = foreign ?? (principal.role === 'read' ? written[0] : undefined);
-  if (id !== undefined) throw new Violation('scopes hold', `${principal.name} uses ${show(id)} in ${show(commands)}`);
 }
 
 function hasMoreConflicts(expected: Expected, reply: Reply): boolean {

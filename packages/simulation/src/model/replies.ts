@@ -16,9 +16,10 @@ import type { Resp } from '../redis/resp-client.ts';
 import { matches, show } from './compare.ts';
 import { isWithin, type Position, type Session, type State } from './history.ts';
 import type { Account, Application } from './ledger.ts';
-import { checkRights, type Model } from './model.ts';
+import type { Model } from './model.ts';
 import { PlainKeyspace } from './plain-keyspace.ts';
 import { isSameReply, type Unit, UnitRun } from './redis-units.ts';
+import { checkRights } from './requested-units.ts';
 import { type Expected, metadataOf, Write } from './session-writes.ts';
 import { maySkip } from './skipped-writes.ts';
 
