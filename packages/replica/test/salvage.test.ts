@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { type Command, decodeValue, encodeStreamRow, encodeValue } from '@holdfast/protocol';
 import { checksum, Keyring, MasterKey, openEngine } from '@holdfast/storage';
 import { Random } from '../../../test-kit/src/random.ts';
 import { addition, additions, collectionAt, edit, effects } from '../../sessions/test/collection-harness.ts';
-import { type Driven, openAtVersion, store } from '../../sessions/test/harness.ts';
+import { type Driven, store } from '../../sessions/test/harness.ts';
 import { bitmapKey, blockKey } from '../../tables/src/blocks/keys.ts';
-import { openSurvivor, type Survivor, salvageSurvivor } from '../src/index.ts';
+import { openSurvivor, salvageSurvivor } from '../src/index.ts';
+import { assertReported, ids, padding, SESSIONS, write } from './salvaged-sessions.ts';
 import {
   copyOf,
-  directoryOfLog,
   directoryWith,
   filesOf,
   overwrite,
@@ -19,32 +19,9 @@ import {
   useDirectories,
 } from './stored-directories.ts';
 
-const SESSIONS = 600;
-const ids = Array.from({ length: SESSIONS }, (_, i) => `session:${i}`);
-const textFor = (id: string, version = 0) => `${id} ${version} `.padEnd(id.endsWith('7') ? 2_000 : 200, '.');
-const write = (id: string, version = 0) =>
-  store(id, { data: encodeValue(textFor(id, version)), user: `u${id.at(-2)}` });
-/** Lets the log be trimmed, so that it cannot rebuild the state. */
-const padding = [0, 1].map(() => ids.slice(0, 40).map((id) => write(id)));
-
 describe('salvaging a data directory', () => {
   const random = new Random(1);
   useDirectories();
-
-  function assertReported({ losses, machine }: Survivor, wanted: readonly string[], version = 0): string[] {
-    const missing = wanted.filter((id) => machine.get(id) === undefined);
-    const named = losses.sessions.map(({ id }) => id);
-    assert.deepEqual(
-      named.filter((id) => machine.get(id) !== undefined),
-      [],
-    );
-    assert.ok(missing.filter((id) => !named.includes(id)).length <= losses.unidentifiedSessions);
-    for (const id of wanted) {
-      const found = machine.get(id);
-      if (found !== undefined) assert.equal(decodeValue(found.data), textFor(id, version));
-    }
-    return missing;
-  }
 
   for (const isEncrypted of [false, true]) {
     it(`reports every loss and undoes no deletion, wherever 4 KiB are overwritten${isEncrypted ? ', encrypted' : ''}`, async () => {
@@ -318,120 +295,5 @@ describe('salvaging a data directory', () => {
       );
       assert.ok(!readdirSync(ports.directory.path).includes('replay-position'));
     });
-  });
-
-  it('loses nothing if the log is damaged before the last checkpoint', async () => {
-    const checkpoints = Array.from({ length: 4 }, (_, i) => ids.slice(20 * i, 20 * i + 20).map((id) => write(id)));
-    const { ports } = await directoryWith(checkpoints, [write('session:80')], undefined, true);
-    const [segment] = readdirSync(ports.directory.logDirectory).sort();
-    overwrite(`${ports.directory.logDirectory}/${segment}`, 0);
-    await assert.rejects(openSurvivor(ports, record), /log file .* is damaged/);
-    const survivor = await salvageSurvivor(ports, record);
-    assert.deepEqual([assertReported(survivor, ids.slice(0, 81)), survivor.losses.logProblem], [[], null]);
-    await survivor.close();
-  });
-
-  it('replays the last log file up to the damage, and says so', async () => {
-    const { ports } = await directoryWith(
-      [[write('session:1')]],
-      [{ type: 'delete', ids: ['session:1'] }, store('damaged'), store('later')],
-    );
-    const { logDirectory } = ports.directory;
-    const name = readdirSync(logDirectory)
-      .filter((each) => each.endsWith('.log'))
-      .sort()
-      .at(-1);
-    const path = `${logDirectory}/${name}`;
-    overwrite(path, readFileSync(path).indexOf('damaged'), 7);
-    const before = readFileSync(path);
-    const survivor = await salvageSurvivor(ports, record);
-    assert.deepEqual(readFileSync(path), before);
-    assert.match(survivor.losses.logProblem ?? '', /log file .* is damaged/);
-    await recovered(ports, survivor, (machine) => {
-      assert.deepEqual([machine.get('session:1'), machine.get('later')], [undefined, undefined]);
-      assert.ok(machine.get('last'));
-    });
-  });
-
-  describe('with log files that follow the last checkpoint', () => {
-    const logOut = (id: string): Command => ({ type: 'delete', ids: [id] });
-    const filler = (from: number) => ids.slice(from, from + 40).map((id) => write(id));
-    const users = ['early', 'middle', 'late', 'revoked', 'idle'];
-    const revocation: Command = { type: 'revoke-sessions', user: 'revoked', prefix: '' };
-
-    /** @param damage gets the path of the log file that has a given text */
-    async function salvaged(damage: (fileWith: (text: string) => string) => void): Promise<Survivor> {
-      const { ports } = await directoryWith(
-        [users.map((user) => store(user, { user }))],
-        [
-          ...[logOut('early'), store('first'), ...filler(100), store('mark 1'), ...filler(200)],
-          ...[logOut('middle'), ...filler(300), store('mark 2'), ...filler(400)],
-          ...[logOut('late'), revocation, ...filler(500), store('mark 3')],
-        ],
-        undefined,
-        false,
-        7,
-      );
-      const { logDirectory } = ports.directory;
-      const paths = readdirSync(logDirectory).map((name) => `${logDirectory}/${name}`);
-      damage((text) => paths.find((path) => readFileSync(path).includes(text)) ?? assert.fail(text));
-      return salvageSurvivor(ports, record);
-    }
-
-    const overwriteMark = (path: string, mark: string) => overwrite(path, readFileSync(path).indexOf(mark), 4);
-    const cases: Record<string, Parameters<typeof salvaged>[0]> = {
-      'a record in the middle': (fileWith) => overwriteMark(fileWith('mark 1'), 'mark 1'),
-      'the header of a file in the middle': (fileWith) => overwrite(fileWith('mark 1'), 0),
-      'a missing file': (fileWith) => rmSync(fileWith('mark 1')),
-      'two files': (fileWith) => {
-        for (const mark of ['mark 1', 'mark 2']) overwriteMark(fileWith(mark), mark);
-      },
-      'the header of the newest file': (fileWith) => overwrite(fileWith('mark 3'), 0),
-    };
-    for (const [name, damage] of Object.entries(cases)) {
-      it(`undoes no readable logout on either side of the damage: ${name}`, async () => {
-        const { machine, losses, close } = await salvaged(damage);
-        assert.deepEqual(
-          [...users, 'first'].filter((id) => machine.get(id) !== undefined),
-          ['idle', 'first'],
-        );
-        assert.match(losses.logProblem ?? '', /log file .* is damaged/);
-        assert.ok(losses.backupsInDoubt);
-        const isListed = losses.entries?.writes.some(({ user }) => user === 'revoked') === true;
-        assert.equal(isListed, !name.includes('newest'));
-        await close();
-      });
-    }
-
-    it('replays the intact files if the damaged one holds the record of that checkpoint', async () => {
-      const node = await openAtVersion(7);
-      for (const command of [store('early'), ...filler(100)]) node.applyAll(1, [command]);
-      const { appliedIndex } = node.machine;
-      for (const command of [logOut('early'), store('first'), ...filler(200)]) node.log.add(1, [command]);
-      const { entries } = node.log;
-      const ports = await directoryOfLog(entries, [appliedIndex], appliedIndex, undefined, entries.at(-1)?.index);
-      const { logDirectory } = ports.directory;
-      const names = readdirSync(logDirectory).filter((name) => name.endsWith('.log'));
-      overwrite(`${logDirectory}/${names.sort().at(-1)}`, 0);
-      const { machine, losses, close } = await salvageSurvivor(ports, record);
-      assert.deepEqual(
-        ['early', 'first'].filter((id) => machine.get(id) !== undefined),
-        ['first'],
-      );
-      assert.ok(losses.backupsInDoubt);
-      await close();
-    });
-  });
-
-  it('keeps the checkpoint if the log is damaged, and says so', async () => {
-    const { ports } = await directoryWith(
-      [[write('session:1')]],
-      ids.slice(10, 50).map((id) => write(id)),
-    );
-    const [, segment] = readdirSync(ports.directory.logDirectory).sort();
-    overwrite(`${ports.directory.logDirectory}/${segment}`, 0);
-    const survivor = await salvageSurvivor(ports, record);
-    assert.match(survivor.losses.logProblem ?? '', /log file .* is damaged|log does not continue/);
-    await recovered(ports, survivor, (machine) => assert.ok(machine.get('session:1')));
   });
 });
