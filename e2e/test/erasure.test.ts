@@ -18,6 +18,11 @@ const paths = [
   ...Array.from({ length: 12 }, (_, at) => `events?touches&fromRevision=${at + 1}`),
 ].map((path) => `/v1/${path}`);
 
+/** Gives a stream the time to send its retained events. A timer alone would run out while a busy machine pauses the node. */
+async function afterRoundTrips(redis: Redis): Promise<void> {
+  for (let trip = 0; trip < 10; trip += 1) await Promise.all([redis.exists('absent'), sleep(10)]);
+}
+
 /** The routes and commands that return personal data. */
 async function sources(node: EmbeddedNode, redis: Redis): Promise<string[]> {
   const texts = new Map<string, string>();
@@ -26,10 +31,10 @@ async function sources(node: EmbeddedNode, redis: Redis): Promise<string[]> {
     assert.ok([200, 410].includes(response.status), `${path}: ${response.status}`);
     // A stream of events has no end.
     const reader = response.body?.getReader() ?? assert.fail();
-    const timer = path.includes('events') ? setTimeout(() => reader.cancel(), 100) : undefined;
+    const canceled = path.includes('events') && afterRoundTrips(redis).then(() => reader.cancel());
     let text = '';
     for (let part = await reader.read(); !part.done; part = await reader.read()) text += Buffer.from(part.value);
-    clearTimeout(timer);
+    await canceled;
     // The history and the list of devices repeat the user that was asked for.
     texts.set(path.replace(/\?.*/, '') + texts.size, text.replace(`{"user":"${USER}"`, ''));
   };
