@@ -51,7 +51,7 @@ const seeds = Array.from(
     command: `npm run simulate -- --processes 1 --seeds "$SEED..$((SEED + ${SEEDS_PER_PORTION - 1}))"`,
     reads: ['packages/simulation/src/main.ts', 'packages/simulation/src/worker.ts'],
     isAlone: false,
-    minutes: 5,
+    minutes: 20,
   }),
 );
 
