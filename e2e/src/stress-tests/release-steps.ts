@@ -43,6 +43,12 @@ function inLab(name: string, machine: string, minutes: number): Step {
   return { ...step, command: `${start}; ${step.command}`, reads: [...step.reads, 'e2e/lab'] };
 }
 
+/** A suite waits for each fsync, so its node keeps its data in memory. */
+function redisSuite(name: string): Step {
+  const step = alone(`redis-suites "$SUITES" ${name}`, name === 'valkey' || name === 'bullmq' ? 10 : 2);
+  return { ...step, command: `TMPDIR=/dev/shm ${step.command}` };
+}
+
 /** The seeds are new for each content, but the same when a portion that has failed runs again. */
 const seeds = Array.from(
   { length: SEED_PORTIONS },
@@ -104,7 +110,7 @@ const chosenSteps: readonly Step[] = [
   inLane('temporary-data --smoke', 2),
   alone("clocks --only '3603.*restart|downtime.*3'", 4),
   // Other projects' test suites, containers, and growth over time.
-  alone(`redis-suites "$SUITES" ${suiteNames.join(' ')}`, 22),
+  ...suiteNames.map(redisSuite),
   inLab('compose', 'docker', 6),
   inLab('kubernetes', 'kubernetes', 60),
   alone('soak --rate 70 --jobs 1 --sessions 5000 --election-ms 3000', 93),
