@@ -218,6 +218,16 @@ class FlaskTest(TestCase):
         self.assertEqual((response.status_code, response.headers.getlist("Set-Cookie")), (500, []))
         self.assertEqual(self.visit(client), "ann")
 
+    def test_a_failed_check_does_not_refresh_the_remember_cookie(self):
+        self.app.config.update(REMEMBER_COOKIE_REFRESH_EACH_REQUEST=True)
+        self.app.register_error_handler(ServerError, lambda _: ("failed", 500, {"Set-Cookie": "own=1"}))
+        client = self.logged_in("ann", remember=True)
+        with patch.object(MemoryRecords, "check", side_effect=ServerError):
+            response = client.get("/")
+        self.assertEqual((response.status_code, response.headers.getlist("Set-Cookie")), (500, ["own=1"]))
+        client.delete_cookie("session")
+        self.assertEqual(self.visit(client), "ann")
+
     def test_loading_the_user_checks_without_a_dispatched_request(self):
         cookie = self.logged_in("ann").get_cookie("session").value
         for expected in ("ann", None):

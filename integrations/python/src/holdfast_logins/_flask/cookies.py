@@ -53,13 +53,24 @@ def _sent_name(name: str) -> str:
     return probe.headers.get("Set-Cookie", name).partition("=")[0]
 
 
+def _opening() -> str:
+    """The start of a header that sets or deletes the "remember me" cookie."""
+    return f"{_sent_name(remember_setting('NAME'))}="
+
+
+def withhold_remember_cookie(response: Response) -> None:
+    """Removes the headers that would set the "remember me" cookie, but keeps those that delete it."""
+    opening, headers = _opening(), response.headers.getlist("Set-Cookie")
+    kept = [header for header in headers if not header.startswith(opening) or header.startswith(f"{opening};")]
+    response.headers.setlist("Set-Cookie", kept)
+
+
 def set_cookie(response: Response, login: Login | None, has_new_secret: bool) -> None:
     """Sets and deletes the package's cookie together with the "remember me" cookie, and with its attributes."""
     if "Set-Cookie" not in response.headers and not has_new_secret:
         return
     name = _cookie_name()
-    sent_name = _sent_name(name)
-    opening = f"{sent_name.replace(name, remember_setting('NAME'))}="
+    sent_name, opening = _sent_name(name), _opening()
     headers = [header for header in response.headers.getlist("Set-Cookie") if header.startswith(opening)]
     if not headers and not (has_new_secret and remembered_id()):
         return

@@ -25,7 +25,7 @@ from .._errors import NotLoggedInError
 from .._login import SESSION_FIELD, Login, User, user_id
 from .._logins import logger
 from .binds import chooses_binds
-from .cookies import remembered_id, remembered_login, set_cookie
+from .cookies import remembered_id, remembered_login, set_cookie, withhold_remember_cookie
 from .expiry import RENEWED_FIELD, follow_session, idle_s, is_renewed_by_every_request
 from .state import (
     LOGIN_FIELDS,
@@ -324,6 +324,8 @@ def _before_saving(response: Response) -> Response:
         # is empty and unmodified.
         session.clear()
         session.modified = False
+        # Flask-Login may have refreshed this cookie with that session's user.
+        withhold_remember_cookie(response)
     elif state.login and has_user():
         follow_session(state.login, state.has_kept_expiry)
     elif state.is_refused:
