@@ -43,7 +43,7 @@ function inLab(name: string, machine: string, minutes: number): Step {
   return { ...step, command: `${start}; ${step.command}`, reads: [...step.reads, 'e2e/lab'] };
 }
 
-/** A suite waits for each fsync, so its node keeps its data in memory. */
+/** A suite waits for each fsync, so its node's data directory is on a tmpfs. */
 function redisSuite(name: string): Step {
   const step = alone(`redis-suites "$SUITES" ${name}`, name === 'valkey' || name === 'bullmq' ? 10 : 2);
   return { ...step, command: `TMPDIR=/dev/shm ${step.command}` };

@@ -228,6 +228,13 @@ class FlaskTest(TestCase):
         client.delete_cookie("session")
         self.assertEqual(self.visit(client), "ann")
 
+    def test_a_failed_check_still_lets_a_handler_delete_the_remember_cookie(self):
+        self.app.register_error_handler(ServerError, lambda _: session.update(_remember="clear") or ("failed", 500))
+        client = self.logged_in("ann", remember=True)
+        with patch.object(MemoryRecords, "check", side_effect=ServerError):
+            client.get("/")
+        self.assertEqual([client.get_cookie("remember_token"), client.get_cookie(OWN_COOKIE)], [None, None])
+
     def test_loading_the_user_checks_without_a_dispatched_request(self):
         cookie = self.logged_in("ann").get_cookie("session").value
         for expected in ("ann", None):
