@@ -79,6 +79,11 @@ describe('Redis requests', () => {
     ['*1\r\nfoo\r\n', /expected '\$', got 'f'/],
     ['*1\r\n$-5\r\n', /invalid bulk length/],
     ['*1\r\n$2000000000\r\n', /invalid bulk length/],
+    ['*1\r\n$2\r\nabcd\r\n', /invalid CRLF in request/],
+    ['*1\r\n$2\r\nabc\n', /invalid CRLF in request/],
+    ['*1\r\n$2\r\nab\rc', /invalid CRLF in request/],
+    ['*1\rx$2\r\nab\r\n', /invalid CRLF in request/],
+    ['*1\r\n$2\rxab\r\n', /invalid CRLF in request/],
     ['set "a\r\n', /unbalanced quotes/],
     [`${'x'.repeat(70_000)}`, /too big inline request/],
   ] as const) {

@@ -21,6 +21,7 @@ const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const ASTERISK = 0x2a;
 const DOLLAR = 0x24;
+const INVALID_CRLF = 'invalid CRLF in request';
 
 /**
  * Parses one connection's input into requests: RESP arrays or inline commands. Arguments are views of the socket's
@@ -129,6 +130,8 @@ export class RequestReader {
     } else {
       if (!this.#has(this.#argumentBytes + 2)) return false;
       const end = this.#at + this.#argumentBytes;
+      if (this.#bytes[end] !== CARRIAGE_RETURN || this.#bytes[end + 1] !== NEWLINE)
+        throw new ProtocolError(INVALID_CRLF);
       this.#arguments.push(this.#bytes.subarray(this.#at, end));
       this.#at = end + 2;
     }
@@ -164,7 +167,7 @@ export class RequestReader {
     let value = 0;
     for (; at < last; at += 1) {
       const digit = (this.#bytes[at] ?? 0) - 0x30;
-      if (digit < 0 || digit > 9) throw new ProtocolError(refusal);
+      if (digit < 0 || digit > 9) throw new ProtocolError(this.#bytes[at] === CARRIAGE_RETURN ? INVALID_CRLF : refusal);
       value = value * 10 + digit;
       if (value > max) throw new ProtocolError(refusal);
     }
