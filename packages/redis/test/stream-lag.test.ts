@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { useRedisNode } from '../../../test-kit/src/redis-node.ts';
 import { RespClient } from '../../../test-kit/src/resp-client.ts';
 
-/** The replies of Valkey 9.1. To record them again, set HOLDFAST_VALKEY_PORT to the port of a local, empty server. */
+/** The replies of Valkey 9.1.5. To record them again, set HOLDFAST_VALKEY_PORT to the port of a local, empty server. */
 const recording = new URL('./valkey-lags.txt', import.meta.url);
 const STREAMS = 100;
 const STEPS = 24;

@@ -53,13 +53,17 @@ export class ConsumerGroup {
     this.moveTo(lastId, entriesRead);
   }
 
-  /** The number of entries added after the last delivered one. Null if the counters cannot tell. */
+  /** The number of entries that are yet to be delivered. Null if the counters cannot tell. */
   lag(history: StreamHistory): bigint | null {
     const { lastId, entriesRead } = this.row;
     const { entriesAdded } = history.head;
     if (entriesAdded === 0n) return 0n;
-    const read = entriesRead === null || history.hasGapFrom(lastId) ? history.addedUpTo(lastId) : entriesRead;
-    return read === null ? null : entriesAdded - read;
+    if (entriesRead === null || history.hasGapFrom(lastId)) {
+      const read = history.addedUpTo(lastId);
+      return read === null ? null : entriesAdded - read;
+    }
+    // The read counter does not include entries that were trimmed unread.
+    return history.length === 0 || lastId < history.firstId ? BigInt(history.length) : entriesAdded - entriesRead;
   }
 
   /** Updates a consumer's last-seen time, creating the consumer if needed. @param isActive whether it received entries */
