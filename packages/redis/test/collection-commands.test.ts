@@ -54,6 +54,19 @@ describe('commands on collections', () => {
     assert.deepEqual([...popped, ...(await redis.smembers('s'))].sort(), members);
   });
 
+  it('take an infinite score with a weight of 0 as 0, in any input of an intersection', async () => {
+    await redis.multi().zadd('infinite', 'inf', 'a', '-inf', 'b').zadd('finite', 5, 'a', -5, 'b').exec();
+    const results = { SUM: 'b -5 a 5', MIN: 'b -5 a 0', MAX: 'b 0 a 5' };
+    for (const inputs of ['infinite finite WEIGHTS 0 1', 'finite infinite WEIGHTS 1 0']) {
+      for (const [aggregate, expected] of Object.entries(results)) {
+        const args = `2 ${inputs} AGGREGATE ${aggregate}`.split(' ');
+        assert.deepEqual(await redis.call('ZINTER', ...args, 'WITHSCORES'), expected.split(' '));
+        await redis.call('ZINTERSTORE', 'stored', ...args);
+        assert.deepEqual(await redis.call('ZRANGE', 'stored', 0, -1, 'WITHSCORES'), expected.split(' '));
+      }
+    }
+  });
+
   it('write nothing if they would read too many members', async () => {
     const transaction = redis.multi().del('h').zunionstore('s', 500, new Array(500).fill('z'));
     await assert.rejects(transaction.exec(), /at most 250000 members, and nothing was written/);

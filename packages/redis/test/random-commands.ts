@@ -133,6 +133,8 @@ function placeholders(random: Random, own: OwnInputs | undefined): Readonly<Reco
     z: key('zset'),
     m: member,
     d: score,
+    // Redis 7.0 intersects wrongly if a score times its weight is NaN, so this weight is neither 0 nor infinite.
+    factor: () => String((pick(random, [1, -1]) * (1 + random(40))) / 4),
     // A rank or count, a score bound, and a lexicographic bound.
     r: () => String(pick(random, [1, 1, -1]) * random(pick(random, [3, 20, 400]))),
     b: () => pick(random, ['', '(']) + score(),
@@ -172,8 +174,8 @@ function randomForm(random: Random, { subject, isBefore72, own }: Workload): rea
   if (random(6) === 0) return pick(random, growingForms);
   if (random(5) === 0) return pick(random, exactCollectionForms);
   const form = pick(random, !isBefore72 && random(50) === 0 ? redis72Forms : collectionForms);
-  // A wrong argument can become a key that other clients use too.
-  if (own !== undefined) return form;
+  // A wrong argument can become a key that other clients use too, or a weight of 0.
+  if (own !== undefined || form.includes('factor')) return form;
   // ZRANK has a different arity before 7.2, and SORT with a damaged BY pattern has no defined order.
   if (random(6) > 0 || form.includes('BY') || (isBefore72 && /^Z(REV)?RANK/.test(form[0] ?? ''))) return form;
   const wrong = Array.from({ length: random(3) }, () => pick(random, wrongArguments));

@@ -62,7 +62,7 @@ export const intersection: Combine = (work, operands, { weights, aggregate = sum
     const isInAll = others.every(({ operand, weight }) => {
       work.step(member.length);
       const other = operand.score(member);
-      if (other !== undefined) total = aggregate(total, other * weight);
+      if (other !== undefined) total = aggregate(total, zeroIfNaN(other * weight));
       return other !== undefined;
     });
     if (isInAll && result.push({ member, score: total }) === limit) break;
@@ -95,6 +95,7 @@ function smallestFirst(
   return weighted.sort((a, b) => a.operand.size - b.operand.size);
 }
 
+/** NaN results from infinity times 0, and from the sum of opposite infinities. */
 function zeroIfNaN(score: number): number {
   return Number.isNaN(score) ? 0 : score;
 }

@@ -21,11 +21,10 @@ import { workOf } from './work-limit.ts';
 
 type Output = 'members' | 'store' | 'count';
 
-/** An infinite score times a weight of 0 is NaN. Only `intersection` passes NaN here, and MIN and MAX ignore it. */
 const aggregates = new Map<string, typeof sum>([
   ['SUM', sum],
-  ['MIN', (total, score) => (Number.isNaN(score) ? total : Math.min(total, score))],
-  ['MAX', (total, score) => (Number.isNaN(score) ? total : Math.max(total, score))],
+  ['MIN', Math.min],
+  ['MAX', Math.max],
 ]);
 
 function optionsOf(
