@@ -43,7 +43,6 @@ async function runOn(suite: Suite, folder: string): Promise<SuiteRun | undefined
     console.log(`${suite.name}: skipped, since there is no ${program}`);
     return undefined;
   }
-  if (suite.hasOwnServer) return suite.run(folder, 0);
   const port = suite.port ?? (await freePort());
   if (await isTaken(port)) {
     console.log(`${suite.name}: skipped, since it asks port ${port}, which another program has`);

@@ -17,8 +17,6 @@ export interface Suite {
   readonly program: string;
   /** Where it asks, if it does not let itself be told. */
   readonly port?: number;
-  /** It starts its servers itself. */
-  readonly hasOwnServer?: boolean;
   readonly run: (folder: string, port: number) => Promise<SuiteRun>;
 }
 
