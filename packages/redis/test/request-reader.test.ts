@@ -73,6 +73,13 @@ describe('Redis requests', () => {
     assert.equal(reader.isTruncated, false);
   });
 
+  it('that are too long are refused without a CRLF, so that the rest of their value is no command', () => {
+    const size = 20 * 1_048_576;
+    const start = [`*2\r\n$4\r\necho\r\n$${size}\r\n`, Buffer.alloc(size)];
+    assert.throws(() => read(...start, 'xxPING\r\n'), /invalid CRLF in request/);
+    assert.deepEqual(read(...start, '\r', '\n', 'PING\r\n'), [['echo'], ['PING']]);
+  });
+
   for (const [bytes, problem] of [
     ['*2000000\r\n', /invalid multibulk length/],
     ['*x\r\n', /invalid multibulk length/],

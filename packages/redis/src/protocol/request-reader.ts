@@ -122,19 +122,16 @@ export class RequestReader {
       this.requestBytes += size;
       if (this.requestBytes > REQUEST_BYTES_MAX) {
         this.isTruncated = true;
-        this.#skipBytes = size + 2;
+        this.#skipBytes = size;
       }
     }
-    if (this.#skipBytes > 0) {
-      if (!this.#skip()) return false;
-    } else {
-      if (!this.#has(this.#argumentBytes + 2)) return false;
-      const end = this.#at + this.#argumentBytes;
-      if (this.#bytes[end] !== CARRIAGE_RETURN || this.#bytes[end + 1] !== NEWLINE)
-        throw new ProtocolError(INVALID_CRLF);
-      this.#arguments.push(this.#bytes.subarray(this.#at, end));
-      this.#at = end + 2;
-    }
+    if (this.#skipBytes > 0 && !this.#skip()) return false;
+    const keptBytes = this.isTruncated ? 0 : this.#argumentBytes;
+    if (!this.#has(keptBytes + 2)) return false;
+    const end = this.#at + keptBytes;
+    if (this.#bytes[end] !== CARRIAGE_RETURN || this.#bytes[end + 1] !== NEWLINE) throw new ProtocolError(INVALID_CRLF);
+    if (!this.isTruncated) this.#arguments.push(this.#bytes.subarray(this.#at, end));
+    this.#at = end + 2;
     this.#argumentBytes = -1;
     this.#argumentsLeft -= 1;
     return true;
