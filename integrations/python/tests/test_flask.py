@@ -340,6 +340,15 @@ class FlaskTest(TestCase):
             login_user(Account("ann"))
             self.assertFalse(logins.devices()[0].is_machine)
 
+    def test_a_static_file_refreshes_no_cookie_of_its_unchecked_login(self):
+        self.app.config.update(REMEMBER_COOKIE_REFRESH_EACH_REQUEST=True)
+        self.app.register_blueprint(Blueprint("files", __name__, static_folder=".", static_url_path="/files"))
+        client = self.logged_in("ann", remember=True)
+        self.visit(client, lambda: setattr(session, "permanent", True))
+        with client.get("/files/test_flask.py") as response:
+            self.assertEqual((response.status_code, response.headers.getlist("Set-Cookie")), (200, []))
+        self.assertEqual(self.visit(client), "ann")
+
     def test_a_view_named_static_is_checked(self):
         pages = Blueprint("pages", __name__)
         pages.add_url_rule("/terms", "static", lambda: session.get("_user_id", ""))

@@ -319,11 +319,12 @@ def _end_cleared_login(response: Response) -> Response:
 
 def _before_saving(response: Response) -> Response:
     state = request_state()
-    if state.is_checking:
-        # The check has failed, and another request may have replaced this session. Flask saves it again, unless it
-        # is empty and unmodified.
+    if state.is_checking or (not state.is_checked and _is_static_file(current_app) and "_user_id" in session):
+        # The check has failed or was omitted, and another request may have replaced this session. Flask saves it
+        # again, unless it is empty and unmodified.
+        was_accessed = session.accessed
         session.clear()
-        session.modified = False
+        session.modified, session.accessed = False, was_accessed
         # Flask-Login may have refreshed this cookie with that session's user.
         withhold_remember_cookie(response)
     elif state.login and has_user():
