@@ -195,15 +195,21 @@ describe('cluster commands with failed nodes, slow clocks and unknown names', ()
     assert.equal((await io.run('status')).exitCode, 0);
   });
 
-  it('status --check succeeds while a majority serves', async () => {
-    const io = new FakeIo();
-    io.respond = (request) => {
-      if (request.type === 'status') return status;
-      throw new RequestError({ code: 'NOT_FOUND', id: 'any' });
-    };
-    assert.equal((await io.run('status --check')).exitCode, 0);
-    assert.doesNotMatch(io.errors, /error/);
-  });
+  for (const [disk, exitCode, errors] of [
+    ['ok', 0, /^(?!.*error)/s],
+    ['full', 6, /^error: Too few voters have disk space/m],
+  ] as const) {
+    it(`status --check exits with ${exitCode} if a majority serves reads, and its disk is ${disk}`, async () => {
+      const io = new FakeIo();
+      io.respond = (request) => {
+        if (request.type === 'status') return { ...status, nodes: [{ ...status.nodes[0], disk }] };
+        throw new RequestError({ code: 'NOT_FOUND', id: 'any' });
+      };
+      assert.equal((await io.run('status --check')).exitCode, exitCode);
+      assert.match(io.errors, errors);
+      assert.equal((await io.run('status')).exitCode, 0);
+    });
+  }
 
   it("use the cluster's time for expiry if the local clock is an hour slow", async () => {
     const io = new FakeIo();

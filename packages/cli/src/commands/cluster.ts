@@ -9,6 +9,7 @@ import {
   isRequestError,
   isStalled,
   type NodeOverview,
+  RequestError,
   type Verdict,
 } from '@holdfast/protocol';
 import type { Command } from 'commander';
@@ -18,6 +19,9 @@ import { printable } from '../format.ts';
 import type { Io, SessionClient } from '../io.ts';
 import { type Cell, type Output, text } from '../output.ts';
 import { findingLines, healthOf } from '../verdict.ts';
+
+/** The findings that say that sessions cannot be stored. */
+const WRITE_FAILURES: readonly string[] = ['no-space', 'no-memory', 'stores-refused', 'writes-failing'];
 
 interface StatusOptions extends ClusterOptions {
   readonly check?: true;
@@ -39,6 +43,9 @@ export function statusCommand(io: Io): Command {
           output.hint(`last off-site copy: ${output.time(offsiteBackup.copiedAtMs).human}`);
         // The status is printed even if the check failed, because it shows which nodes are missing.
         if (problem !== undefined) throw problem;
+        // A write of its own would need a token that may write, so the check relies on what the nodes report.
+        const failure = options.check && verdict.findings.find(({ code }) => WRITE_FAILURES.includes(code));
+        if (failure) throw new RequestError({ code: 'NOT_READY', problem: failure.text });
       });
     });
 }
