@@ -151,6 +151,8 @@ async function catchUpAtLimit(): Promise<void> {
   while ((await storedMib()) < limitMib - 12) await test.churn(1);
   await follower.stop();
   await test.churn(6);
+  // These writes can cause a cutoff of their own, which comes only after the nodes have flushed them.
+  await awaitCleanup();
   const cutoffs = test.cluster.nodes[0]?.stderr.split(CUTOFF).length;
   await follower.start();
   await test.catchUp(follower);
