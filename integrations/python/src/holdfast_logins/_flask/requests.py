@@ -321,7 +321,7 @@ def _before_saving(response: Response) -> Response:
     state = request_state()
     if state.is_checking or (not state.is_checked and _is_static_file(current_app) and "_user_id" in session):
         # The check has failed or was omitted, and another request may have replaced this session. Flask saves it
-        # again, unless it is empty and unmodified.
+        # again, unless it is empty and unmodified. An access would add `Vary: Cookie`.
         was_accessed = session.accessed
         session.clear()
         session.modified, session.accessed = False, was_accessed
