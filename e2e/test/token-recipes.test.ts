@@ -1,6 +1,6 @@
 /** Runs the code of docs/using/nextjs.md and docs/using/tokens.md on a real node, with Auth.js's core and oidc-provider. */
 import assert from 'node:assert/strict';
-import { generateKeyPairSync } from 'node:crypto';
+import { generateKeyPairSync, hash } from 'node:crypto';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
@@ -291,7 +291,11 @@ describe("the manual's recipes for Auth.js and tokens", () => {
       const secret = await recipes.startLogin('idp:otto', { sub: 'otto', sid: 'read', iat: now() });
       const added = (await send<string[]>('KEYS', 'shop:oidc-notes:login:*')).filter((key) => !before.includes(key));
       assert.equal(added.length, 1);
-      assert.ok(!`${added} ${await send('GET', `${added}`)}`.includes(secret));
+      // GET would count as the note's use, and so change the number of users up to a second later.
+      const user = `oidc:${hash('sha256', 'sid:read').slice(0, 31)}`;
+      const rows = await send<string[][]>('SESSION.LIST', user, 'WITHVALUES');
+      assert.match(`${rows[0]?.[3]}`, /^shop:login:d/);
+      assert.ok(!`${added} ${rows}`.includes(secret));
     });
 
     it('count as no user, and leave no row in the history when they expire', async () => {
