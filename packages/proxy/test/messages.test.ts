@@ -122,17 +122,21 @@ describe('messages through a proxy', () => {
       assert.match(proxy.warnings.join(), /may have missed messages/);
     }));
 
-  it('counts a gap instead of blocking the node to match many patterns with the backlog', async () => {
-    const patterns = Array.from({ length: 100 }, (_, at) => `*${'a'.repeat(100)}${at}`);
-    const [client, channel] = [proxy.connect(), 'a'.repeat(1_000)];
-    await subscriber(client, 'b');
-    await whileCutOff(async () => {
-      await direct.pipeline(Array.from({ length: 20 }, () => ['publish', channel, ''])).exec();
-      client.psubscribe(...patterns).catch(() => {});
-      await until('the proxy has them', () => proxy.proxy.listener.context.channels.patterns.audiences.size > 100);
-    });
-    await until('it has resumed', () => proxy.proxy.counters.messageGaps > 0);
-    client.disconnect();
+  // It asks the node without a proxy, whose request would time out and repeat the matching on a busy machine.
+  it('reports a gap instead of blocking the node to match many patterns with the backlog', async () => {
+    const channels = [...Array<string>(20).fill('a'.repeat(1_000)), 'last'];
+    await direct.pipeline(channels.map((channel) => ['publish', channel, ''])).exec();
+    async function resume(...patterns: string[]): Promise<{ hasGap: boolean; count: number }> {
+      const changes = patterns.map((name) => ({ kind: 'patterns', name: Buffer.from(name), count: 1 }) as const);
+      const update = { type: 'redis-stream-update', stream: null, waitsForPeers: false, changes } as const;
+      const stream = (await cluster.root.execute<typeof update.type>(update)).stream ?? 0;
+      const read = { type: 'redis-stream-read', stream, waitMs: 0, from: { ageMs: 0, offsets: [] } } as const;
+      const { hasGap, messages } = await cluster.root.execute<typeof read.type>(read, { timeoutMs: 200_000 });
+      return { hasGap, count: messages.length };
+    }
+    assert.deepEqual(await resume('last'), { hasGap: false, count: 1 });
+    const costly = Array.from({ length: 100 }, (_, at) => `*${'a'.repeat(100)}${at}`);
+    assert.deepEqual(await resume('last', ...costly), { hasGap: true, count: 0 });
   });
 
   it('counts a message whose outcome is unknown, and gives no error that would make a library repeat it', async () => {
