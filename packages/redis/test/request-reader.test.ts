@@ -93,6 +93,8 @@ describe('Redis requests', () => {
     ['*1\r\n$2\rxab\r\n', /invalid CRLF in request/],
     ['set "a\r\n', /unbalanced quotes/],
     [`${'x'.repeat(70_000)}`, /too big inline request/],
+    [`*\0${'x'.repeat(70_000)}`, /too big mbulk count string/],
+    [`*1\r\n$\0${'x'.repeat(70_000)}`, /too big bulk count string/],
   ] as const) {
     it(`refuses ${JSON.stringify(bytes.slice(0, 30))}`, () => {
       assert.throws(
