@@ -1,6 +1,6 @@
 /** What an impersonation leaves behind, in the lists of devices and in the session. */
 import assert from 'node:assert/strict';
-import { until } from '../../../../test-kit/src/waiting.ts';
+import { sleep, until } from '../../../../test-kit/src/waiting.ts';
 import type { Browser } from '../browser.ts';
 import type { Site } from '../site.ts';
 import { at, CAFE, HOME } from './support.ts';
@@ -77,6 +77,8 @@ export async function overlappedReturn(site: Site): Promise<void> {
   const [admin, ann] = [await first.register('admin'), await first.register()];
   const desk = await first.addDevice(admin);
   await first.call(desk, `impersonate/${ann.name}`);
+  // A session that holds the second of its last use would now differ from the stored one, and be saved again.
+  await sleep(1_000);
   const { status } = await site.holdCheck(desk, ann, () => second.call(desk, 'return'));
   assert.ok(status >= 500, `a request that overlapped the return got the status ${status}`);
   await site.assertIn(desk, admin, 'a request that overlapped the return logged the administrator out');

@@ -112,6 +112,7 @@ const removals: readonly Removal[] = [
   removal('rule-5', 'a new session ID for a new secret', [session, '$session->migrate(true);', '']),
   removal('rule-8', 'ignoring tokens', [subscriber, 'ApiTokens::isCertain($event))', 'false)']),
   removal('rule-9', 'forgetting the user', [firewall, '$this->ignoreToken();', 'return;']),
+  removal('overlapped-return', 'not saving the session', ['symfony/src/Logins.php', 'session_abort();', '']),
   removal('password', 'noticing a new password', [changes, '$this->accountChanged($before, $saved);', '']),
   removal('unsaved-changes', 'asking the provider', [
     changes,
