@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { sleep } from '../../../../test-kit/src/waiting.ts';
 import type { PhpSuite } from '../../applications/php-suites.ts';
-import { PASSWORD } from '../app.ts';
+import { PASSWORD, remembered } from '../app.ts';
 import { Browser } from '../browser.ts';
 import { assertError } from '../cases/rules.ts';
 import { DEVICES_MAX, type Site } from '../site.ts';
@@ -133,6 +134,20 @@ export async function lateProof(site: Site): Promise<void> {
   const [ann, bob] = [await first.register(), await first.register('bob')];
   await first.call(await first.addDevice(ann), `late-sso/${bob.name}`);
   assert.deepEqual([await lettersOf(site, ann), await lettersOf(site, bob)], ['', 'd']);
+}
+
+/** The check of a "remember me" cookie fails, while another request changes the anonymous session. */
+export async function failedRecall(site: Site): Promise<void> {
+  const [first, second] = await site.pair();
+  const ann = await first.register();
+  const [returning, anonymous] = [await first.addDevice(ann, remembered), new Browser()];
+  await first.call(anonymous, 'keep/old');
+  for (const [name, value] of anonymous.cookies) returning.cookies.set(name, value);
+  // The session holds the second of its last use.
+  await sleep(1_000);
+  using _failure = site.fail('SESSION.CHECK', ann);
+  assertError(await site.holdCheck(returning, ann, () => second.call(anonymous, 'keep/new')), 'a failed check');
+  assert.equal((await first.page(anonymous)).cart, 'new', 'the failed request saved its outdated session');
 }
 
 /** An account is renamed, and LDAP keeps the case in which a name was typed. */

@@ -90,6 +90,7 @@ function variant(suite: PhpSuite, query = ''): Variant {
       'made-up-requests': { run: (site) => own.madeUpRequests(site, suite) },
       'fos-user': { run: own.fosUser },
       'late-proof': { run: own.lateProof },
+      'failed-recall': { run: own.failedRecall, needs: 'tap' },
       'lasting-ids': { run: own.lastingIds, isSlow: true },
       startup: { run: (site) => own.startup(site, suite), isSlow: true },
     },
@@ -112,7 +113,8 @@ const removals: readonly Removal[] = [
   removal('rule-5', 'a new session ID for a new secret', [session, '$session->migrate(true);', '']),
   removal('rule-8', 'ignoring tokens', [subscriber, 'ApiTokens::isCertain($event))', 'false)']),
   removal('rule-9', 'forgetting the user', [firewall, '$this->ignoreToken();', 'return;']),
-  removal('overlapped-return', 'not saving the session', ['symfony/src/Logins.php', 'session_abort();', '']),
+  removal('overlapped-return', 'discarding the session', [session, 'session_abort();', '']),
+  removal('failed-recall', 'discarding the session', [firewall, '$this->session->unsavedOnError($admit)', '$admit()']),
   removal('password', 'noticing a new password', [changes, '$this->accountChanged($before, $saved);', '']),
   removal('unsaved-changes', 'asking the provider', [
     changes,

@@ -10,6 +10,7 @@ use Symfony\Component\HttpFoundation\RequestStack;
 use Symfony\Component\HttpFoundation\Session\Session;
 use Symfony\Component\Security\Core\Authentication\Token\Storage\TokenStorageInterface;
 use Symfony\Component\Security\Core\Authentication\Token\TokenInterface;
+use Throwable;
 use TypeError;
 
 /** @internal What the request and its session hold for one context. `SymfonyInternals` verifies the names. */
@@ -180,6 +181,20 @@ final class ContextSession
         } finally {
             $setsCookie = $session->getId() !== $this->request()->cookies->get($session->getName());
             $index = $before + (int) ($setsCookie && !$this->request()->attributes->get('_stateless'));
+        }
+    }
+
+    /** After an error, Symfony would save the session with a new timestamp, and so undo another request's changes. */
+    public function unsavedOnError(Closure $check): mixed
+    {
+        try {
+            return $check();
+        } catch (Throwable $error) {
+            // If another firewall's refusal has changed the ID, only this request has the remaining logins.
+            if (session_id() === $this->request()->cookies->get(session_name())) {
+                session_abort();
+            }
+            throw $error;
         }
     }
 

@@ -81,26 +81,9 @@ final class FirewallLogins extends SessionLogins
             return;
         }
         $this->isOpen = true;
-        if (!$this->request()->hasPreviousSession()) {
-            return;
+        if ($this->request()->hasPreviousSession()) {
+            $this->session->untracked(fn () => $this->session->unsavedOnError($this->admitStored(...)));
         }
-        $this->session->untracked(function (): void {
-            $token = $this->session->storedToken();
-            if ($token === null) {
-                return;
-            }
-            $state = $this->session->state();
-            $known = array_column($state['chain'] ?? [], 0);
-            $found = $this->guarded(fn () => $this->ids->loginsOf($token, $known));
-            if ($this->admitPending($token, $state, $found[0]) || !$this->admitSession($state, ...$found)) {
-                return;
-            }
-            $this->cookie->resume($state['remembered'] ?? null, isOldLogin: $this->chain[0]->secret === null);
-            if ($this->last()->isImpersonation) {
-                $this->session->noteEntries();
-            }
-            $this->outlast($this->session->seconds());
-        });
     }
 
     /**
@@ -110,7 +93,8 @@ final class FirewallLogins extends SessionLogins
     public function recall(TokenInterface $token): void
     {
         $user = $this->guarded(fn () => $this->ids->ofToken($token));
-        if (!$this->admitRemembered($user, $this->cookie->name, $this->session->seconds())) {
+        $admit = fn () => $this->admitRemembered($user, $this->cookie->name, $this->session->seconds());
+        if (!$this->session->unsavedOnError($admit)) {
             throw new AuthenticationException('This login has ended.');
         }
         $this->mayBeToken = false;
@@ -302,6 +286,25 @@ final class FirewallLogins extends SessionLogins
         $loggedIn = array_filter($this->logins->all(), fn (self $one) => $one->hasLoggedIn);
 
         return $loggedIn === [] ? $this->logins->ifProtected() === $this : $this->hasLoggedIn;
+    }
+
+    private function admitStored(): void
+    {
+        $token = $this->session->storedToken();
+        if ($token === null) {
+            return;
+        }
+        $state = $this->session->state();
+        $known = array_column($state['chain'] ?? [], 0);
+        $found = $this->guarded(fn () => $this->ids->loginsOf($token, $known));
+        if ($this->admitPending($token, $state, $found[0]) || !$this->admitSession($state, ...$found)) {
+            return;
+        }
+        $this->cookie->resume($state['remembered'] ?? null, isOldLogin: $this->chain[0]->secret === null);
+        if ($this->last()->isImpersonation) {
+            $this->session->noteEntries();
+        }
+        $this->outlast($this->session->seconds());
     }
 
     /**

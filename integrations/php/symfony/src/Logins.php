@@ -16,7 +16,6 @@ use Symfony\Component\Security\Core\Authentication\Token\Storage\TokenStorageInt
 use Symfony\Component\Security\Core\User\UserInterface;
 use Symfony\Contracts\Service\ResetInterface;
 use Symfony\Contracts\Service\ServiceProviderInterface;
-use Throwable;
 
 /**
  * The devices of the current firewall's user, in all firewalls that have her. `firewall()` selects another firewall.
@@ -136,16 +135,8 @@ final class Logins implements ResetInterface
     /** @internal Checks the session's logins in all firewalls, since any code can read them. */
     public function open(): void
     {
-        try {
-            foreach ($this->all() as $logins) {
-                $logins->open();
-            }
-        } catch (Throwable $error) {
-            // Symfony would save the session with a new timestamp, and so undo what another request has stored since.
-            if (session_id() === $this->requests->getMainRequest()?->cookies->get(session_name())) {
-                session_abort();
-            }
-            throw $error;
+        foreach ($this->all() as $logins) {
+            $logins->open();
         }
     }
 
