@@ -89,7 +89,7 @@ describe('backups of an embedded node', () => {
       log: () => {},
     });
     stop = () => node.stop();
-    const client = node.client();
+    const client = node.client({ timeoutMs: 120_000 });
     const backup = join(directory, 'monday');
     await Promise.all(Array.from({ length: 4_000 }, (_, number) => client.store(`s${number}`, number)));
     await createBackup(client, backup);

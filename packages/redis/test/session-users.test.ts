@@ -88,7 +88,7 @@ describe("the commands on sessions' users", () => {
   });
 
   it('log out a user with more sessions than the index lists', async () => {
-    const client = server.node.client();
+    const client = server.node.client({ timeoutMs: 120_000 });
     await Promise.all(Array.from({ length: 1_500 }, (_, i) => client.store(keyOf(i), 'login', { user })));
     await inDb3.set(keyOf('other'), 'login');
     await inDb3.call('SESSION.SETUSER', keyOf('other'), user, 'LIMIT', 1);

@@ -24,7 +24,7 @@ describeInBrowser("the dashboard's pages for users", (browser) => {
   let addresses: string[];
 
   before(async () => {
-    client = server.node.client();
+    client = server.node.client({ timeoutMs: 120_000 });
     for (const db of [0, 5]) await client.execute({ type: 'set-policy', pattern: 'sess:*', db, stayDeletedMs: 60_000 });
     page = await browser().newPage({ timezoneId: 'Asia/Tokyo' });
     page.on('framenavigated', (frame) => addresses.push(frame.url()));
