@@ -26,8 +26,17 @@ function hourOf(change: (minute: number) => Partial<Sample>): Sample[] {
   }));
 }
 
-function grown(samples: readonly Sample[], tombstoneBytes = 0): string[] {
-  const unsteady = growthOf(samples, tombstoneBytes).filter(({ isSteady }) => !isSteady);
+/** @param liveDiskAt in MiB, or undefined while the node leads */
+function grown(
+  samples: readonly Sample[],
+  tombstoneBytes = 0,
+  liveDiskAt: (minute: number) => number | undefined = () => 100,
+): string[] {
+  const collections = Array.from({ length: 60 }, (_, minute) => {
+    const size = liveDiskAt(minute);
+    return { atMs: 60_000 * (minute + 1), liveDiskBytes: size === undefined ? {} : { n1: size * MEBIBYTE } };
+  });
+  const unsteady = growthOf(samples, collections, tombstoneBytes).filter(({ isSteady }) => !isSteady);
   return unsteady.map(({ name, metric }) => `${name} ${metric.split(/[ ,]/)[0]}`);
 }
 
@@ -57,13 +66,31 @@ describe('the verdict of the soak test', () => {
 
   it('excuses only the disk space that tombstones, log and backups take', () => {
     const samples = hourOf((minute) => ({
-      stateBytes: { n1: (100 + minute) * MEBIBYTE },
+      stateBytes: { n1: (100 + 4 * minute) * MEBIBYTE },
       logBytes: { n1: minute * 10 * MEBIBYTE },
       backupBytes: minute * 10 * MEBIBYTE,
-      counts: { ...noCounts, deletions: (minute * MEBIBYTE) / 64 },
+      counts: { ...noCounts, deletions: (4 * minute * MEBIBYTE) / 64 },
     }));
     assert.deepEqual(grown(samples, 64), []);
-    assert.deepEqual(grown(samples, 32), ['n1 disk']);
+    assert.deepEqual(grown(samples, 32), ['n1 peak']);
+  });
+
+  it('allows the disk without dead rows to grow by a tenth, and fails without a reading', () => {
+    const steady = hourOf(() => ({}));
+    const endingAt = (size: number | undefined): string[] => grown(steady, 0, (minute) => (minute < 50 ? 100 : size));
+    assert.deepEqual([109, 111, undefined].map(endingAt), [[], ['n1 disk'], ['n1 disk']]);
+  });
+
+  it('ignores a reading of the disk that met a compaction, and the turns in which a node leads', () => {
+    const liveDiskAt = (minute: number) => [100, 150, undefined][minute < 50 ? 0 : minute % 3];
+    assert.deepEqual(
+      grown(
+        hourOf(() => ({})),
+        0,
+        liveDiskAt,
+      ),
+      [],
+    );
   });
 });
 
@@ -93,7 +120,8 @@ describe('the trend of memory in the soak test', () => {
     const collections = Array.from({ length: 20 }, (_, turn): Collection => {
       const minute = 3 * turn;
       const n1 = { heapBytes: heap(minute) * MEBIBYTE, bufferBytes: 0, allocatedBytes: native(minute) * MEBIBYTE };
-      return { atMs: minute * 60_000, leader: `n${(turn % 3) + 1}`, deletions: deletionsAt(minute), memory: { n1 } };
+      const leader = `n${(turn % 3) + 1}`;
+      return { atMs: minute * 60_000, leader, deletions: deletionsAt(minute), memory: { n1 }, liveDiskBytes: {} };
     });
     return problemsOf(trendsOf(samples, collections, tombstoneBytes), planted);
   }

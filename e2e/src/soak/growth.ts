@@ -1,12 +1,14 @@
 /** Compares the disk and descriptors at the end of a soak test with its middle, and chooses what to plot. */
+import type { Collection } from './live-memory.ts';
 import type { Chart } from './plot.ts';
 import type { Sample } from './samples.ts';
 
 const MEBIBYTE = 1_048_576;
 const GROWTH_MAX = 1.1;
-/** A compaction briefly keeps two copies of what it merges, and the samples catch more or less of that. */
+/** The peak includes dead rows, and a compaction briefly keeps two copies of what it merges. */
 const DISK_PEAK_GROWTH_MAX = 1.25;
 const DISK = 'disk without tombstones, log and backups, MiB';
+const LIVE_DISK = 'disk without dead rows, tombstones, log and backups, MiB';
 
 /** As fractions of the run. In an hour, these are the minutes 20 to 30, and the last ten. */
 export const periods = { middle: [1 / 3, 1 / 2], end: [5 / 6, 1] } as const;
@@ -16,7 +18,7 @@ type Reading = (sample: Sample) => Readonly<Record<string, number>>;
 export interface Growth {
   readonly metric: string;
   readonly name: string;
-  /** The peak of each period. The disk also has a row for its low, which is its compacted size. */
+  /** The peak of each period. For the disk without dead rows, it is the low. */
   readonly middle: number;
   readonly end: number;
   readonly isSteady: boolean;
@@ -50,19 +52,35 @@ function linesOf<T>(
   return Object.fromEntries(names.map((name) => [name, readings.map((reading) => reading[name] as T)]));
 }
 
-export function growthOf(samples: readonly Sample[], tombstoneBytes: number): Growth[] {
-  return Object.entries(steadyMetrics(tombstoneBytes)).flatMap(([metric, read]) => {
+function growth(metric: string, name: string, middle: number, end: number, factor = GROWTH_MAX): Growth {
+  return { metric, name, middle, end, isSteady: end <= factor * middle };
+}
+
+export function growthOf(
+  samples: readonly Sample[],
+  collections: readonly Pick<Collection, 'atMs' | 'liveDiskBytes'>[],
+  tombstoneBytes: number,
+): Growth[] {
+  const peaks = Object.entries(steadyMetrics(tombstoneBytes)).flatMap(([metric, read]) => {
     const atEnd = linesOf(samplesIn(samples, periods.end), read);
-    return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).flatMap(([name, values]) => {
-      const compare = (title: string, levelOf: typeof Math.max, factor: number): Growth => {
-        const [middle, end] = [levelOf(...values), levelOf(...(atEnd[name] ?? [Number.NaN]))];
-        return { metric: title, name, middle, end, isSteady: end <= factor * middle };
-      };
-      if (metric === DISK)
-        return [compare(DISK, Math.min, GROWTH_MAX), compare(`peak of the ${DISK}`, Math.max, DISK_PEAK_GROWTH_MAX)];
-      return compare(metric, Math.max, GROWTH_MAX);
+    return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).map(([name, values]) => {
+      const [middle, end] = [Math.max(...values), Math.max(...(atEnd[name] ?? [Number.NaN]))];
+      return metric === DISK
+        ? growth(`peak of the ${DISK}`, name, middle, end, DISK_PEAK_GROWTH_MAX)
+        : growth(metric, name, middle, end);
     });
   });
+  const durationMs = samples.at(-1)?.atMs ?? 0;
+  // The low leaves out the readings that met a checkpoint, a compaction or a backup. Without a reading, it is NaN.
+  const lowOf = (name: string, [from, to]: readonly [number, number]): number => {
+    const inPeriod = collections.filter(({ atMs }) => atMs > from * durationMs && atMs <= to * durationMs);
+    const readings = inPeriod.flatMap(({ liveDiskBytes }) => liveDiskBytes[name] ?? []);
+    return readings.length === 0 ? Number.NaN : Math.min(...readings) / MEBIBYTE;
+  };
+  const lows = Object.keys(samples[0]?.stateBytes ?? {}).map((name) =>
+    growth(LIVE_DISK, name, lowOf(name, periods.middle), lowOf(name, periods.end)),
+  );
+  return [...peaks, ...lows];
 }
 
 export function chartsOf(samples: readonly Sample[], tombstoneBytes: number): Chart[] {

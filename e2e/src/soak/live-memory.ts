@@ -25,6 +25,8 @@ export interface Collection {
   readonly deletions: number;
   /** By the name of a node, or `proxy`. */
   readonly memory: Readonly<Record<string, LiveMemory>>;
+  /** By the name of a follower. Reading it freezes the node, which would depose a leader. */
+  readonly liveDiskBytes: Readonly<Record<string, number>>;
 }
 
 /** A program, with arguments, that runs Node.js with the probe. Its sockets are created in `directory`. */

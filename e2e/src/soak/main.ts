@@ -11,6 +11,7 @@ import { markdownTable } from '../markdown-table.ts';
 import { isSmoke, requires } from '../stress-tests/criteria.ts';
 import { chosen, integerOptions } from '../stress-tests/options.ts';
 import { mebibytes, print } from '../stress-tests/output.ts';
+import { liveDiskBytesOf } from './engine-files.ts';
 import { chartsOf, growthOf, periods, samplesIn } from './growth.ts';
 import { installBullMq } from './job-queue.ts';
 import { type Collection, type LiveMemory, liveMemoryOf } from './live-memory.ts';
@@ -62,7 +63,7 @@ function scaled(inAnHourMs: number, leastMs: number): number {
 /** Each node leads, and takes a backup, in both of the periods that are compared. */
 const leaderEveryMs = scaled(180_000 / options.churn, 3_000);
 /**
- * The disk fills and is compacted in a cycle, in which about every session is rewritten once. With 100 sessions for each
+ * The sessions' table fills and is compacted in a cycle, in which about every session is rewritten once. With 100 sessions for each
  * request per second, a cycle takes some five minutes. A much longer one would not fit into the periods that are compared.
  */
 const sessions = options.sessions === UNSET ? Math.min(100_000, 100 * options.rate) : options.sessions;
@@ -111,7 +112,9 @@ function collect(
       const snapshotPath = isSaved ? join(results, `soak-${name}-${number}.heapsnapshot`) : '';
       memory[name] = await liveMemoryOf(pid, cluster.directory, snapshotPath);
     }
-    return { atMs, leader, deletions: traffic.counts.deletions, memory };
+    const liveDiskBytes: Record<string, number> = {};
+    for (const node of cluster.nodes) if (node.name !== leader) liveDiskBytes[node.name] = await liveDiskBytesOf(node);
+    return { atMs, leader, deletions: traffic.counts.deletions, memory, liveDiskBytes };
   });
 }
 
@@ -196,7 +199,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
   );
   print(`wrote soak.svg, soak.json and soak.log to ${out}\n`);
 
-  const growth = growthOf(samples, tombstoneBytes);
+  const growth = growthOf(samples, collections, tombstoneBytes);
   const rows = growth.map(({ metric, name, middle, end }) => [
     ...[metric, name, middle.toFixed(0), end.toFixed(0)],
     `${(100 * (end / middle - 1)).toFixed(1)}%`,

@@ -3,10 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { bytesOf, openBackup } from '../../../packages/backup/src/backup-files.ts';
 import type { TableStore } from '../../../packages/sessions/src/engine/table-store.ts';
-import { loadMachine } from '../../../packages/sessions/src/machine-loader.ts';
-import { loadLevelDb } from '../../../packages/storage/src/engine/leveldb/load-leveldb.ts';
-import { checksum, openEngine } from '../../../packages/storage/src/index.ts';
-import { blockKey } from '../../../packages/tables/src/blocks/keys.ts';
+import { blockBytesOf, readTables } from './engine-files.ts';
 import { jobKey } from './job-queue.ts';
 import { RECORD_PREFIX } from './login-records.ts';
 import { LOGIN_PREFIX } from './traffic.ts';
@@ -54,29 +51,17 @@ async function idsIn({ tables, pacer }: TableStore): Promise<string[]> {
 /** `stats` only estimates the tombstones, so this reads the engine of a node that has stopped. */
 export async function tombstonesOf(dataDirectory: string): Promise<Tombstones> {
   const directory = join(dataDirectory, 'engine');
-  const engine = await openEngine({ backend: 'disk', directory });
-  const { store, ids } = await loadMachine(engine, { hashBytes: checksum })
-    .then(async ({ store }) => ({ store, ids: await idsIn(store) }))
-    .finally(() => engine.close());
-  const LevelDb = await loadLevelDb();
-  const database = new LevelDb<Uint8Array, Uint8Array>(directory, { keyEncoding: 'view', valueEncoding: 'view' });
-  let sizeBytes = 0;
-  try {
-    for (const segment of store.tables.tombstones.stored.segments) {
-      const { firstBlock, lastBlock } = segment;
-      const blocks = database.values({ gte: blockKey(firstBlock), lte: blockKey(lastBlock) });
-      for await (const block of blocks) sizeBytes += (block.length * segment.liveBytes) / segment.sizeBytes;
-    }
-  } finally {
-    await database.close();
-  }
+  const { ids, segments } = await readTables(directory, async (store) => ({
+    ids: await idsIn(store),
+    segments: store.tables.tombstones.stored.segments,
+  }));
   const logouts = ids.filter((id) => id.startsWith(LOGIN_PREFIX)).length;
   const records = ids.filter((id) => id.startsWith(RECORD_PREFIX)).length;
   const jobs = ids.filter((id) => jobKey.test(id)).length;
   const allowedBytes = ids.reduce((sum, id) => sum + id.length + manual.tombstoneBytes, 0);
   return {
     counts: { logouts, records, jobs, others: ids.length - logouts - records - jobs },
-    sizeBytes: Math.round(sizeBytes),
+    sizeBytes: await blockBytesOf(directory, segments, ({ liveBytes, sizeBytes }) => liveBytes / sizeBytes),
     allowedBytes,
   };
 }

@@ -60,7 +60,7 @@ function descriptorsOf(pid: number): string[] {
   });
 }
 
-async function bytesBelow(directory: string, except?: string): Promise<number> {
+export async function bytesBelow(directory: string, except?: string): Promise<number> {
   let sum = 0;
   for (const entry of (await readdir(directory, { withFileTypes: true }).catch(ignoreGone)) ?? []) {
     if (entry.name === except) continue;
