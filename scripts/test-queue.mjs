@@ -29,17 +29,23 @@ const CRASH_CHARACTERS = 1_000;
  * @typedef {{ name: string, seconds: number, passes: number, failed: string[], skipped: string[] }} Result
  * @param {string[]} files relative to the root, in the order in which they should start
  * @param {string[]} options mocha's
+ * @param {boolean} isLong false if the files are the short tier
  * @returns {Promise<Result[]>}
  */
-export async function runFiles(root, files, options) {
+export async function runFiles(root, files, options, isLong) {
   const queueOf = (isMember, settings) => ({ files: files.filter(isMember), ...settings });
   const first = queueOf((file) => network.test(file));
   const pure = queueOf((file) => computing.test(file), { niceness: COMPUTING_NICENESS });
   const processes = queueOf((file) => spawning.test(file), { niceness: BACKGROUND_NICENESS });
   const inProcess = queueOf((file) => ![network, computing, spawning].some((kind) => kind.test(file)));
   const proxied = queueOf((file) => throughProxy.test(file), { route: 'proxy' });
-  // Tests of nodes wait about half of the time, so each core has three lanes. A lane empties its queues in this order.
-  const lanesOfCore = [[pure], [first, processes, inProcess], [first, proxied, inProcess, processes]];
+  // Tests of nodes wait about half of the time, so each core has two lanes for them. A lane empties its queues in this order.
+  const nodeLanes = [
+    [first, processes, inProcess],
+    [first, proxied, inProcess, processes],
+  ];
+  // A long test keeps several processes busy. Beside a third lane, they get so little time that their requests time out.
+  const lanesOfCore = isLong ? nodeLanes.map((queues) => [...queues, pure]) : [[pure], ...nodeLanes];
   const lanes = Array(Math.min(availableParallelism(), CORES_MAX)).fill(lanesOfCore).flat();
   const scratch = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
   process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));

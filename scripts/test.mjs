@@ -95,7 +95,8 @@ if (own.includes('--list')) {
 } else {
   // A forgotten `it.only` would hide the other tests of its file.
   const options = [...(checks ? ['--forbid-only'] : []), ...words];
-  const results = (await Promise.all([runFiles(root, queue, options), ...(checks ?? []).map(runCheck)])).flat();
+  const running = runFiles(root, queue, options, checks !== checksOfTiers.short);
+  const results = (await Promise.all([running, ...(checks ?? []).map(runCheck)])).flat();
   if (own.includes('--record')) recordDurations(root, results);
   report(results);
 }
