@@ -7,6 +7,7 @@ import { Random } from '../../test-kit/src/random.ts';
 import { sleep, until } from '../../test-kit/src/waiting.ts';
 import { SecuredCluster } from '../src/access/secured-cluster.ts';
 import { ClusterProcess, type NodeProcess } from '../src/cluster-process.ts';
+import { settled } from '../src/failure-detection/settled.ts';
 import { MixedHistory } from '../src/mixed-history/mixed-history.ts';
 import { ProxyProcess } from '../src/proxy-process.ts';
 import { addNode, redisOf } from '../src/redis-node.ts';
@@ -18,7 +19,6 @@ describe('holdfast proxy', function () {
     await using cluster = await SecuredCluster.create();
     for (let count = 0; count < 3; count += 1) await cluster.add();
     const password = await cluster.createToken('shop');
-    const nodes = cluster.nodes.map(({ process }) => process);
     // It is given one node, and must discover the others before that one fails.
     await using proxy = await ProxyProcess.start([cluster.last.process.address], ['--http', '127.0.0.1:0']);
     const connections: Redis[] = [];
@@ -63,17 +63,17 @@ describe('holdfast proxy', function () {
         await sleep(50);
       }),
     ]);
-    const leader = (): Promise<NodeProcess> =>
-      until('a node leads', async () => {
-        const { leader } = JSON.parse((await cluster.attempt('status', '--json')).stdout || '{}');
-        return nodes.find(({ name }) => name === leader);
-      });
+    // A fault must wait until the last node has caught up, or the cluster would be without a quorum.
+    const leader = async (): Promise<NodeProcess> => (await settled(cluster.processes, cluster.root)).leader;
+    const restart = async (node: NodeProcess): Promise<void> => {
+      await node.kill();
+      await sleep(1_000);
+      await node.start();
+    };
     const faults = async (): Promise<void> => {
-      for (const node of [cluster.last.process, await leader()]) {
-        await node.kill();
-        await sleep(1_000);
-        await node.start();
-      }
+      await leader();
+      await restart(cluster.last.process);
+      await restart(await leader());
       const frozen = await leader();
       frozen.freeze();
       await sleep(4_000);
