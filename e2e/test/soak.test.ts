@@ -75,10 +75,10 @@ describe('the verdict of the soak test', () => {
     assert.deepEqual(grown(samples, 32), ['n1 peak']);
   });
 
-  it('allows the disk without dead rows to grow by a tenth, and fails without a reading', () => {
+  it('allows the disk without dead rows to grow by 4 MiB, and fails without a reading', () => {
     const steady = hourOf(() => ({}));
     const endingAt = (size: number | undefined): string[] => grown(steady, 0, (minute) => (minute < 50 ? 100 : size));
-    assert.deepEqual([109, 111, undefined].map(endingAt), [[], ['n1 disk'], ['n1 disk']]);
+    assert.deepEqual([103, 105, undefined].map(endingAt), [[], ['n1 disk'], ['n1 disk']]);
   });
 
   it('ignores a reading of the disk that met a compaction, and the turns in which a node leads', () => {

@@ -41,21 +41,29 @@ export async function blockBytesOf(
 }
 
 /**
- * What to add to the size of an engine's files, so that its tables count with their live rows before compression, and
- * its tombstones not at all. Whatever else the files hold still counts, such as blocks that were never deleted.
+ * What to add to the size of an engine's files, so that its tables count with their live rows before compression, except
+ * for tombstones. Dead rows count where they exceed half of a table, because compaction should then have removed them.
+ * Whatever else the files hold still counts, such as blocks that were never deleted.
  */
 async function liveCorrectionOf(directory: string): Promise<number> {
-  const { all, tombstones } = await readTables(directory, ({ tables }) => ({
-    all: Object.values(tables).flatMap(({ stored, overflow }) => [...stored.segments, ...overflow.segments]),
-    tombstones: new Set(tables.tombstones.stored.segments),
-  }));
-  const liveBytes = all.reduce((sum, segment) => sum + (tombstones.has(segment) ? 0 : segment.liveBytes), 0);
-  return liveBytes - (await blockBytesOf(directory, all));
+  const sets = await readTables(directory, ({ tables }) =>
+    Object.values(tables).flatMap((table) =>
+      [table.stored, table.overflow].map(({ segments }) => ({ segments, isExcused: table === tables.tombstones })),
+    ),
+  );
+  let countedBytes = 0;
+  for (const { segments, isExcused } of sets) {
+    const liveBytes = segments.reduce((sum, segment) => sum + segment.liveBytes, 0);
+    const deadBytes = segments.reduce((sum, segment) => sum + segment.sizeBytes, 0) - liveBytes;
+    countedBytes += (isExcused ? 0 : liveBytes) + Math.max(0, deadBytes - liveBytes);
+  }
+  const all = sets.flatMap(({ segments }) => segments);
+  return countedBytes - (await blockBytesOf(directory, all));
 }
 
 /**
  * The data directory without the log, tombstones and dead rows. Dead rows accumulate until they are half of their table,
- * which takes hours in the table of the history, so they would look like a leak. The node is frozen while its engine is copied.
+ * which takes hours in the history's table, so they would look like a leak. The node is frozen while its engine is copied.
  */
 export async function liveDiskBytesOf(node: NodeProcess): Promise<number> {
   await using copy = await temporaryDirectory();

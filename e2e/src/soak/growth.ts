@@ -4,7 +4,9 @@ import type { Chart } from './plot.ts';
 import type { Sample } from './samples.ts';
 
 const MEBIBYTE = 1_048_576;
-const GROWTH_MAX = 1.1;
+const DESCRIPTORS_GROWTH_MAX = 1.1;
+/** Not a share, because the ballast file and the full history would make up most of its base. */
+const LIVE_DISK_GROWTH_MAX_MIB = 4;
 /** The peak includes dead rows, and a compaction briefly keeps two copies of what it merges. */
 const DISK_PEAK_GROWTH_MAX = 1.25;
 const DISK = 'disk without tombstones, log and backups, MiB';
@@ -52,10 +54,6 @@ function linesOf<T>(
   return Object.fromEntries(names.map((name) => [name, readings.map((reading) => reading[name] as T)]));
 }
 
-function growth(metric: string, name: string, middle: number, end: number, factor = GROWTH_MAX): Growth {
-  return { metric, name, middle, end, isSteady: end <= factor * middle };
-}
-
 export function growthOf(
   samples: readonly Sample[],
   collections: readonly Pick<Collection, 'atMs' | 'liveDiskBytes'>[],
@@ -65,9 +63,9 @@ export function growthOf(
     const atEnd = linesOf(samplesIn(samples, periods.end), read);
     return Object.entries(linesOf(samplesIn(samples, periods.middle), read)).map(([name, values]) => {
       const [middle, end] = [Math.max(...values), Math.max(...(atEnd[name] ?? [Number.NaN]))];
-      return metric === DISK
-        ? growth(`peak of the ${DISK}`, name, middle, end, DISK_PEAK_GROWTH_MAX)
-        : growth(metric, name, middle, end);
+      const [title, factor] =
+        metric === DISK ? [`peak of the ${DISK}`, DISK_PEAK_GROWTH_MAX] : [metric, DESCRIPTORS_GROWTH_MAX];
+      return { metric: title, name, middle, end, isSteady: end <= factor * middle };
     });
   });
   const durationMs = samples.at(-1)?.atMs ?? 0;
@@ -77,9 +75,10 @@ export function growthOf(
     const readings = inPeriod.flatMap(({ liveDiskBytes }) => liveDiskBytes[name] ?? []);
     return readings.length === 0 ? Number.NaN : Math.min(...readings) / MEBIBYTE;
   };
-  const lows = Object.keys(samples[0]?.stateBytes ?? {}).map((name) =>
-    growth(LIVE_DISK, name, lowOf(name, periods.middle), lowOf(name, periods.end)),
-  );
+  const lows = Object.keys(samples[0]?.stateBytes ?? {}).map((name) => {
+    const [middle, end] = [lowOf(name, periods.middle), lowOf(name, periods.end)];
+    return { metric: LIVE_DISK, name, middle, end, isSteady: end <= middle + LIVE_DISK_GROWTH_MAX_MIB };
+  });
   return [...peaks, ...lows];
 }
 

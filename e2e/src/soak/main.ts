@@ -113,7 +113,12 @@ function collect(
       memory[name] = await liveMemoryOf(pid, cluster.directory, snapshotPath);
     }
     const liveDiskBytes: Record<string, number> = {};
-    for (const node of cluster.nodes) if (node.name !== leader) liveDiskBytes[node.name] = await liveDiskBytesOf(node);
+    try {
+      for (const node of cluster.nodes.filter(({ name }) => name !== leader))
+        liveDiskBytes[node.name] = await liveDiskBytesOf(node);
+    } catch (error) {
+      traffic.fail(`a reading of the disk: ${error}`);
+    }
     return { atMs, leader, deletions: traffic.counts.deletions, memory, liveDiskBytes };
   });
 }
@@ -201,7 +206,7 @@ async function soak(site: Site, rate: number): Promise<string[]> {
 
   const growth = growthOf(samples, collections, tombstoneBytes);
   const rows = growth.map(({ metric, name, middle, end }) => [
-    ...[metric, name, middle.toFixed(0), end.toFixed(0)],
+    ...[metric, name, middle.toFixed(1), end.toFixed(1)],
     `${(100 * (end / middle - 1)).toFixed(1)}%`,
   ]);
   print(`${markdownTable([['figure', 'process', 'middle', 'end', 'growth'], ...rows], 2)}\n`);
@@ -255,9 +260,9 @@ async function soak(site: Site, rate: number): Promise<string[]> {
       traffic.received[kind] > (before?.[kind] ?? 0),
       `the subscriber received no ${kind} at the end`,
     ]),
-    ...growth.map(({ metric, name, isSteady }): [boolean, string] => [
+    ...growth.map(({ metric, name, middle, end, isSteady }): [boolean, string] => [
       isSteady || isSmoke,
-      `${name} grew too much in ${metric}`,
+      `${name} ${Number.isNaN(end - middle) ? 'has too few readings of' : 'grew too much in'} ${metric}`,
     ]),
     ...problemsOf(trends, siteOptions.leaks).map((problem): [boolean, string] => [isSmoke, problem]),
   ];
