@@ -29,10 +29,10 @@ const CRASH_CHARACTERS = 1_000;
  * @typedef {{ name: string, seconds: number, passes: number, failed: string[], skipped: string[] }} Result
  * @param {string[]} files relative to the root, in the order in which they should start
  * @param {string[]} options mocha's
- * @param {boolean} isLong false if the files are the short tier
+ * @param {boolean} isShortTier
  * @returns {Promise<Result[]>}
  */
-export async function runFiles(root, files, options, isLong) {
+export async function runFiles(root, files, options, isShortTier) {
   const queueOf = (isMember, settings) => ({ files: files.filter(isMember), ...settings });
   const first = queueOf((file) => network.test(file));
   const pure = queueOf((file) => computing.test(file), { niceness: COMPUTING_NICENESS });
@@ -45,7 +45,7 @@ export async function runFiles(root, files, options, isLong) {
     [first, proxied, inProcess, processes],
   ];
   // A long test keeps several processes busy. Beside a third lane, they get so little time that their requests time out.
-  const lanesOfCore = isLong ? nodeLanes.map((queues) => [...queues, pure]) : [[pure], ...nodeLanes];
+  const lanesOfCore = isShortTier ? [[pure], ...nodeLanes] : nodeLanes.map((queues) => [...queues, pure]);
   const lanes = Array(Math.min(availableParallelism(), CORES_MAX)).fill(lanesOfCore).flat();
   const scratch = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
   process.on('exit', () => rmSync(scratch, { recursive: true, force: true }));

@@ -61,7 +61,7 @@ function changesSince(base) {
   }
 }
 
-/** @returns {{ files: string[], checks?: string[][], mayBeEmpty?: boolean }} */
+/** @returns {{ files: string[], checks?: string[][], mayBeEmpty?: boolean, isShortTier?: boolean }} */
 function select() {
   if (paths.length > 0) return { files: [...new Set(paths.flatMap(filesAt))] };
   const tiers = filesOfTiers(root);
@@ -72,7 +72,7 @@ function select() {
   }
   if (isSearch) return { files: Object.values(tiers).flat() };
   const tier = ['long', 'release'].find((name) => own.includes(`--${name}`)) ?? 'short';
-  return { files: tiers[tier], checks: checksOfTiers[tier] };
+  return { files: tiers[tier], checks: checksOfTiers[tier], isShortTier: tier === 'short' };
 }
 
 function runCheck([name, ...args]) {
@@ -88,14 +88,14 @@ function runCheck([name, ...args]) {
   });
 }
 
-const { files, checks, mayBeEmpty } = select();
+const { files, checks, mayBeEmpty, isShortTier = false } = select();
 const queue = longestFirst(root, files);
 if (own.includes('--list')) {
   for (const file of queue) console.log(file);
 } else {
   // A forgotten `it.only` would hide the other tests of its file.
   const options = [...(checks ? ['--forbid-only'] : []), ...words];
-  const running = runFiles(root, queue, options, checks !== checksOfTiers.short);
+  const running = runFiles(root, queue, options, isShortTier);
   const results = (await Promise.all([running, ...(checks ?? []).map(runCheck)])).flat();
   if (own.includes('--record')) recordDurations(root, results);
   report(results);

@@ -63,7 +63,7 @@ describe('holdfast proxy', function () {
         await sleep(50);
       }),
     ]);
-    // A fault must wait until the last node has caught up, or the cluster would be without a quorum.
+    // A fault must wait until a node that has just started has caught up, or the cluster would be without a quorum.
     const leader = async (): Promise<NodeProcess> => (await settled(cluster.processes, cluster.root)).leader;
     const restart = async (node: NodeProcess): Promise<void> => {
       await node.kill();
@@ -71,7 +71,7 @@ describe('holdfast proxy', function () {
       await node.start();
     };
     const faults = async (): Promise<void> => {
-      await leader();
+      await settled(cluster.processes, cluster.root);
       await restart(cluster.last.process);
       await restart(await leader());
       const frozen = await leader();

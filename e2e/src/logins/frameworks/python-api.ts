@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { inParallel, until } from '../../../../test-kit/src/waiting.ts';
+import { until } from '../../../../test-kit/src/waiting.ts';
 import { PATH } from '../../applications/install.ts';
 import { Program } from '../../program.ts';
 import { App } from '../app.ts';
@@ -91,9 +91,10 @@ async function watchers(site: Site): Promise<string> {
   const keyOf = (at: number): string =>
     `${prefix}login:d${createHash('sha256').update(`${at}`.padStart(32, '0')).digest('hex').slice(0, 31)}`;
   const keys = Array.from({ length: WATCHERS }, (_, at) => keyOf(at));
-  const inBatches = (send: (batch: string[]) => Promise<unknown>): Promise<void> =>
-    inParallel(WATCHERS / BATCH_KEYS, 1, (at) => send(keys.slice(at * BATCH_KEYS, (at + 1) * BATCH_KEYS)));
-  await inBatches((batch) => site.redis.mset(batch.flatMap((key) => [key, '{}'])));
+  const batches = Array.from({ length: WATCHERS / BATCH_KEYS }, (_, at) =>
+    keys.slice(at * BATCH_KEYS, (at + 1) * BATCH_KEYS),
+  );
+  for (const batch of batches) await site.redis.mset(batch.flatMap((key) => [key, '{}']));
   using relay = await Relay.to(settings.LOGINS_URL);
   const script = inClone('e2e/src/logins/programs/python_watchers.py');
   await using program = new Program([...python, script, relay.url, prefix, `${WATCHERS}`], { env: { PATH } });
@@ -121,7 +122,7 @@ async function watchers(site: Site): Promise<string> {
   program.child.stdin.end();
   await program.succeeded();
   assert.deepEqual(ended, [WATCHERS, 7, WATCHERS - 1], 'each ended login must call back once, and no other');
-  await inBatches((batch) => site.redis.del(batch));
+  for (const batch of batches) await site.redis.del(batch);
   return `of ${WATCHERS} watches on one connection, one fires ${deletionMs} ms after a deletion, and ${returnMs} ms after an outage`;
 }
 
