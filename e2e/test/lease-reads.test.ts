@@ -33,7 +33,11 @@ describe('real nodes with --lease-reads', () => {
       MGET: () => redis.mget('missing', 'text'),
       HGETALL: () => redis.hgetall('hash'),
       HTTP: async () => (await fetch(new URL('/v1/sessions/text', origin))).json(),
-      native: async () => (await client.get('text'))?.data,
+      native: async () => {
+        // On a busy machine, a client may have left the follower for good.
+        await using fresh = new Client({ nodes: [follower.address], timeoutMs: 60_000 });
+        return (await fresh.get('text'))?.data;
+      },
     };
     for (const [name, read] of Object.entries(reads)) {
       await until(`${name} is served under a follower's lease`, async () => {
