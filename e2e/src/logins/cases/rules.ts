@@ -223,7 +223,7 @@ export async function responsesWait(site: Site): Promise<void> {
   const [first] = await site.pair();
   const ann = await first.register();
   const [phone, laptop] = [new Browser(), new Browser()];
-  await first.call(phone, `streamed/${ann.name}`);
+  await assert.doesNotReject(first.call(phone, `streamed/${ann.name}`), 'a streamed login got no whole response');
   await site.assertIn(phone, ann, 'a login with a streamed response failed');
   assert.equal((await site.keys(ann)).length, 1);
   if (site.framework.isCluster) return;

@@ -101,7 +101,9 @@ async function responses(site: Site): Promise<string> {
     assert.equal((await site.keys(ann)).length, LOGINS_PER_ROUTE, `the records of /${route}`);
 
     using _ = site.fail('SESSION.CREATE', ann);
-    const { response, body, user } = await logIn();
+    const { response, body, user } = await logIn().catch((error: Error) =>
+      assert.fail(`/${route} without a record got no whole response: ${error.message}`),
+    );
     assert.deepEqual([response.status, user], [503, null], `/${route} without a record`);
     assert.match(JSON.parse(body).error, /Holdfast/, `/${route} must send the error page alone`);
   }
