@@ -4,6 +4,7 @@ import { type Account, type App, remembered, summaryOf } from '../app.ts';
 import { Browser } from '../browser.ts';
 import type { Site } from '../site.ts';
 import { failing } from '../tap.ts';
+import { userOfOutdated } from './impersonations.ts';
 import { assertError } from './rules.ts';
 
 export async function logout(site: Site): Promise<void> {
@@ -99,7 +100,7 @@ export async function impersonation(site: Site): Promise<void> {
   const during = desk.copy();
   await second.call(desk, 'return');
   await site.assertIn(desk, admin, 'the administrator could not return');
-  assert.notEqual(await second.user(during), ann.name, 'the impersonation outlived the return');
+  assert.notEqual(await userOfOutdated(second, during), ann.name, 'the impersonation outlived the return');
   assert.deepEqual([(await site.keys(ann)).length, (await site.keys(admin)).length], [0, 1], 'records after a return');
 
   for (const deleted of [admin, ann]) {

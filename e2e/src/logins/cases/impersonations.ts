@@ -1,6 +1,7 @@
 /** What an impersonation leaves behind, in the lists of devices and in the session. */
 import assert from 'node:assert/strict';
 import { sleep, until } from '../../../../test-kit/src/waiting.ts';
+import type { App } from '../app.ts';
 import type { Browser } from '../browser.ts';
 import type { Site } from '../site.ts';
 import { at, CAFE, HOME } from './support.ts';
@@ -51,6 +52,13 @@ export async function refusalLeavesNoDeadDevice(site: Site): Promise<void> {
   assert.equal(count, user === null ? 0 : 1, "a remembered administrator's record and login differ");
 }
 
+/** If a cookie holds the session, a copy from before the return gets errors for five seconds, like a request that overlapped it. */
+export async function userOfOutdated(app: App, copy: Browser): Promise<string | null> {
+  const isAnswered = async (): Promise<boolean> => (await app.send(copy.copy(), '')).status < 500;
+  await until('the copy no longer counts as overlapping', isAnswered, 30_000);
+  return app.user(copy);
+}
+
 /** The copy stands for an old cookie that holds the session. */
 export async function outdatedCopyEndsNothing(site: Site): Promise<void> {
   const [first, second] = await site.pair();
@@ -61,12 +69,7 @@ export async function outdatedCopyEndsNothing(site: Site): Promise<void> {
     await first.call(desk, 'confirm');
     const copy = desk.copy();
     await first.call(desk, route);
-    await until(
-      'the copy no longer counts as overlapping',
-      async () => (await second.send(copy.copy(), '')).status < 500,
-      30_000,
-    );
-    assert.notEqual(await second.user(copy), ann.name, `a copy of the impersonation outlived /${route}`);
+    assert.notEqual(await userOfOutdated(second, copy), ann.name, `a copy of the impersonation outlived /${route}`);
     await site.assertIn(desk, user, `a copy from before /${route} logged the browser out`);
   }
 }
