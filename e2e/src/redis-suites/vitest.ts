@@ -34,9 +34,10 @@ export async function runVitest(
         .join('')}`,
     );
     const words = [vitest, 'run', '--testTimeout', '60000', '--hookTimeout', '60000', '-t', wanted.source];
-    words.push('--reporter', 'json', '--outputFile', output, ...args);
+    // The JSON report omits unhandled rejections, which the other reporter prints.
+    words.push('--reporter', 'dot', '--reporter', 'json', '--outputFile', output, ...args);
     const { code, stdout, stderr } = await run(words, folder, { isAllowedToFail: true, env });
-    const ending = `Vitest exited with ${code}: ${stdout.slice(-1_000)}${stderr.slice(-2_000)}`;
+    const ending = `Vitest exited with ${code}: ${stdout.slice(-1_000)}${stderr.slice(-4_000)}`;
     const text = await readFile(output, 'utf8').catch(() => Promise.reject(new Error(ending)));
     const files = (JSON.parse(text) as VitestReport).testResults;
     const all = files.flatMap(({ assertionResults }) => assertionResults);
