@@ -97,6 +97,8 @@ export async function busyScript(site: Site): Promise<string> {
   assert.equal(await countIn(app, [laptop, phone]), 2, 'a script evicted a device');
   assert.equal((await site.keys(ann)).length, 2 + PENDING_MAX, 'the records of a script must be bounded');
 
+  // The script can take so long that the laptop's login is no longer recent enough to end a device.
+  await app.call(laptop, 'confirm');
   await using page = await DevicesPage.open(app, laptop);
   const rows = page.rows(SCRIPT_ADDRESS);
   assert.equal(await rows.count(), 1, 'the script must be one row');
