@@ -64,13 +64,13 @@ describe('the remedies for a wrong policy, under an application that sends SESSI
     await source.redis.set('sess:imported', '{}');
     await redis.pipeline().set('sess:imported', '{}').del('sess:imported').exec();
     const importKeys = `holdfast import redis://127.0.0.1:${source.port} --again`;
-    const hasSkippedKey = 'test $? = 10';
-    assert.match(await run(`${importKeys}; ${hasSkippedKey}`), /set the policy with --stay-deleted 1s/);
+    const expectExit10 = 'test $? = 10';
+    assert.match(await run(`${importKeys}; ${expectExit10}`), /set the policy with --stay-deleted 1s/);
     await follow("holdfast policy set 'sess:*' --stay-deleted 1s");
     await until(
       'the key is imported',
       async () => {
-        await follow(`${importKeys} || ${hasSkippedKey}`);
+        await follow(`${importKeys} || ${expectExit10}`);
         return (await redis.exists('sess:imported')) === 1;
       },
       30_000,

@@ -34,7 +34,7 @@ export async function runVitest(
         .join('')}`,
     );
     const words = [vitest, 'run', '--testTimeout', '60000', '--hookTimeout', '60000', '-t', wanted.source];
-    // The JSON report omits unhandled rejections, which the other reporter prints.
+    // The JSON report omits unhandled rejections, which the dot reporter prints.
     words.push('--reporter', 'dot', '--reporter', 'json', '--outputFile', output, ...args);
     const { code, stdout, stderr } = await run(words, folder, { isAllowedToFail: true, env });
     const ending = `Vitest exited with ${code}: ${stdout.slice(-1_000)}${stderr.slice(-4_000)}`;

@@ -1,7 +1,7 @@
 /** What an impersonation leaves behind, in the lists of devices and in the session. */
 import assert from 'node:assert/strict';
 import { sleep, until } from '../../../../test-kit/src/waiting.ts';
-import type { App } from '../app.ts';
+import { type App, summaryOf } from '../app.ts';
 import type { Browser } from '../browser.ts';
 import type { Site } from '../site.ts';
 import { at, CAFE, HOME } from './support.ts';
@@ -54,9 +54,10 @@ export async function refusalLeavesNoDeadDevice(site: Site): Promise<void> {
 
 /** If a cookie holds the session, a copy from before the return gets errors for five seconds, like a request that overlapped it. */
 export async function userOfOutdated(app: App, copy: Browser): Promise<string | null> {
-  const isAnswered = async (): Promise<boolean> => (await app.send(copy.copy(), '')).status < 500;
-  await until('the copy no longer counts as overlapping', isAnswered, 30_000);
-  return app.user(copy);
+  const answer = () => app.send(copy.copy(), '').then((reply) => reply.status < 500 && reply);
+  const reply = await until('the copy no longer counts as overlapping', answer, 30_000);
+  assert.equal(reply.status, 200, summaryOf(reply));
+  return JSON.parse(reply.body).user ?? null;
 }
 
 /** The copy stands for an old cookie that holds the session. */

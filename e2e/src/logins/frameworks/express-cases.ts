@@ -102,7 +102,7 @@ async function responses(site: Site): Promise<string> {
 
     using _ = site.fail('SESSION.CREATE', ann);
     const { response, body, user } = await logIn().catch((error: Error) =>
-      assert.fail(`/${route} without a record got no whole response: ${error.message}`),
+      assert.fail(`/${route} without a record failed: ${error.message}`),
     );
     assert.deepEqual([response.status, user], [503, null], `/${route} without a record`);
     assert.match(JSON.parse(body).error, /Holdfast/, `/${route} must send the error page alone`);

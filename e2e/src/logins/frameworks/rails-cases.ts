@@ -4,6 +4,7 @@ import { WebSocket } from 'ws';
 import { builtRelease } from '../../built-release.ts';
 import { type Account, type App, PASSWORD } from '../app.ts';
 import { Browser, type Reply } from '../browser.ts';
+import { userOfOutdated } from '../cases/impersonations.ts';
 import { DevicesPage } from '../devices-page.ts';
 import { DEVICES_MAX, type Site } from '../site.ts';
 
@@ -91,7 +92,7 @@ export async function impersonationAcrossScopes(site: Site): Promise<void> {
     keys,
     "the return did not keep the administrator's record",
   );
-  assert.equal(await app.user(during), null, 'the impersonation outlived the return');
+  assert.equal(await userOfOutdated(app, during), null, 'the impersonation outlived the return');
 
   await app.call(desk, `masquerade/${ann.name}`);
   await site.servers.gates.hold(
