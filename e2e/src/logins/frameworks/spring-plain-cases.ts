@@ -207,8 +207,9 @@ async function transitionFile(site: Site): Promise<void> {
     const command = (await site.framework.command(app.instance)).filter((word) => !word.startsWith('--server.port'));
     return app.run([...command, '--server.port=-1', '--holdfast-transition=users.csv', '--holdfast-lifetime=30d']);
   };
-  const csv = `\uFEFF"id","username"\r\n${ann.id},"${ann.name}"\r\n${bob.id},"${bob.name}"\r\n`;
-  const refused = await run(`${csv}3,nobody\r\n`);
+  // In this application, a plain number is a user's name.
+  const csv = `\uFEFF"id","username"\r\nu1,"${ann.name}"\r\nu2,"${bob.name}"\r\n`;
+  const refused = await run(`${csv}u3,nobody\r\n`);
   assert.match(refused.stdout + refused.stderr, /names no account on line 4/);
   assert.deepEqual([refused.code, await keysOf(site, ann.name)], [1, []], 'a refused file wrote records');
   assert.equal((await run(csv)).code, 0, 'a refused file used up the transition');
