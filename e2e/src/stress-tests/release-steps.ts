@@ -67,7 +67,7 @@ const debianPackage = alone('debian-package --runtime "$RUNTIME"', 10);
 /** Some run fewer rounds or cases than by default, but with the same criteria. Those that run alone keep this order. */
 const chosenSteps: readonly Step[] = [
   command('types', 'npm run test:types', 1),
-  command('ci', 'ETCD_RAFT_TESTDATA="$ETCD_RAFT_TESTDATA" .ci/run', 15),
+  command('ci', 'ETCD_RAFT_TESTDATA="$ETCD_RAFT_TESTDATA" .ci/run', 45),
   command('release-tier', 'npm run test:release', 5),
   ...seeds,
   // The upgrade, the package and a lost site.
@@ -81,10 +81,10 @@ const chosenSteps: readonly Step[] = [
   // Applications.
   alone(`applications --routes proxy --size short --events ${events}`, 12),
   alone('applications --routes cluster --size short --events drain,kill', 5),
-  inLane('logins --rounds 20 --steps cases', 30),
+  inLane('logins --rounds 20 --steps cases', 180),
   inLane('logins --rounds 20 --steps removals', 45),
   inLane('logins --rounds 20 --steps installations', 5),
-  inLane('logouts --rounds 20', 10),
+  inLane('logouts --rounds 20', 60),
   inLane('token-recipes 300', 3),
   inLane('toolchains linters esbuild rollup next-auth', 4),
   inLane('history-export', 3),
